@@ -12,30 +12,33 @@ import { haveSameSeq, mayBeCopyOf } from './matching.ts';
 
 /** Of a leg with very many exchanges, only this many of the oldest and of the newest are searched. */
 const SEARCHED_AT_EACH_END = 128;
-/** The most possible originals of one exchange. Only identical requests give it several. */
+/** An exchange with this many possible originals gets no more from legs that are not linked. Only identical requests give it several. */
 const MAX_ORIGINALS = 32;
-/** The most possible copies of one exchange on legs that are not linked. A long burst of identical requests would take quadratic time. */
+/** The same limit for the possible copies of an exchange. Without it, a long burst of identical requests would take quadratic time. */
 const MAX_COPIES = 256;
 
 export function hasCandidate(leg: Leg, fingerprint: Fingerprint): boolean {
-  return searchedOf(leg).some((exchange) => fingerprint.matches(exchange));
+  return exchangesToSearch(leg).some((exchange) => fingerprint.matches(exchange));
 }
 
 /** Adds the matching exchanges of `front` to the candidates of a new exchange. */
 export function findOriginals(copy: LegExchange, front: Leg): void {
-  const searched = searchedOf(front);
+  const searched = exchangesToSearch(front);
   if (searched.length < front.exchanges.length) copy.leg.notePartialSearch();
   for (const original of searched) connectIfMatching(copy, original);
 }
 
-/** The same for an original that TCP reassembly has delivered after its copy. A copy that was emitted can't be marked any more. */
+/**
+ * Adds the matching exchanges of `back` to the candidates of a new exchange, since TCP reassembly may deliver an original after its copy.
+ * Exchanges that the analysis has already been told of are skipped, because it is too late to mark them as copies.
+ */
 export function findCopies(original: LegExchange, back: Leg): void {
-  for (const copy of searchedOf(back)) if (copy.isPostponed && copy.state.name !== 'emitted') connectIfMatching(copy, original);
+  for (const copy of exchangesToSearch(back)) if (copy.isPostponed && copy.state.name !== 'emitted') connectIfMatching(copy, original);
 }
 
 /**
- * Repeats a search that a limit cut short. Call it when the copy is next to leave its leg's queue. The earlier copies have then taken their
- * originals, so its own is among the oldest exchanges of the linked leg.
+ * Repeats a search for originals that a limit cut short. Call it when `copy` is first in its leg's queue. By that time, the earlier copies
+ * have taken their originals, so the original of `copy` is among the oldest exchanges of the linked front leg.
  */
 export function findOriginalsAgain(copy: LegExchange): void {
   const { front, isPartlySearched } = copy.leg;
@@ -47,7 +50,7 @@ export function findOriginalsAgain(copy: LegExchange): void {
   }
 }
 
-function searchedOf({ exchanges }: Leg): readonly LegExchange[] {
+function exchangesToSearch({ exchanges }: Leg): readonly LegExchange[] {
   if (exchanges.length <= 2 * SEARCHED_AT_EACH_END) return exchanges;
   return [...exchanges.slice(0, SEARCHED_AT_EACH_END), ...exchanges.slice(-SEARCHED_AT_EACH_END)];
 }
@@ -68,7 +71,7 @@ function connectIfMatching(copy: LegExchange, original: LegExchange): void {
   original.leg.noteHint();
   original.leg.possibleBack = copy.leg.transport;
 
-  // Equal bytes at the same sequence number confirm a twin, whatever becomes of the responses.
+  // Twins are linked without waiting for the responses, if their first packets showed NAT, or equal requests have the same sequence number.
   const hasSameBytesAtSameSeq = haveSameSeq(copy, original) && copy.request?.digest.isComplete;
   const isConfirmed = copy.leg.connection.beforeNat !== undefined || hasSameBytesAtSameSeq;
   if (isConfirmed && copy.leg.isTwinOf(original.leg)) copy.leg.link(original.leg);

@@ -2,7 +2,7 @@
 // the broker's (back). The join stage finds such pairs. Until a connection shows a sign of being a leg, only a fingerprint (checksum and
 // addresses) is kept of each compared request. Twins are connections with the same TCP sequence numbers, as before and after NAT.
 //
-// An exchange on a leg is pending until it ends, and then queued until it can be passed on. Two other words are independent of that state:
+// An exchange on a leg is pending until it ends, and then queued until it can be passed on. In either state, two more terms may apply:
 // - Postponed: the request may be a copy, so the analysis is not told of it until that is decided.
 // - Delayed: TCP reassembly has a connection's segments but can't deliver them yet, because earlier bytes are missing.
 
@@ -19,12 +19,12 @@ import type { LikelyBrokers } from './likely-brokers.ts';
 import type { RecentRequests } from './recent-requests.ts';
 import { type Route, routeOf } from './route.ts';
 
-/** If a capture begins between a request's original and its copy, the copy is assumed to be within this many first packets. */
+/** If a capture begins between a request's original and its copy, the copy is assumed to have a packet number no higher than this. */
 const FIRST_PACKETS = 16;
 
 /** Receives all that leaves the join stage. */
 export interface JoinedSink extends QueueSink, PostponedSink {
-  /** See {@link LegSink.endedUncompared}. */
+  /** A request that isn't compared has ended. `reason` says why its response is missing or incomplete. */
   endedUncompared(connection: KafkaConnection, request: LegRequest, hasResponse: boolean, reason: Reason | null): void;
 }
 
@@ -59,7 +59,8 @@ export class ComparedConnection implements LegSink, Transport {
   }
 
   digestFor(ordinal: number, apiKey: number, frameBytes: number): FrameDigest | null {
-    // A proxy may still have to forward the pending requests. The leg decides how many more are compared.
+    // Comparing normally stops at this request. But if earlier requests are still pending, a proxy may not have forwarded them yet. So the
+    // connection becomes a leg, which decides how many more requests are compared.
     if (ordinal === COMPARED_REQUESTS && this.#context.recent.fingerprintsOf(this).length > 0) this.ensureLeg(this);
 
     if (this.leg !== null) return this.leg.digestFor(ordinal, apiKey, frameBytes);
@@ -78,7 +79,7 @@ export class ComparedConnection implements LegSink, Transport {
     this.#context.recent.add(fingerprint);
   }
 
-  /** Whether a fingerprint is not enough: the request may have a counterpart now, or may get one after it has ended. */
+  /** Whether the request may have a counterpart now, or may get one after it ends. A fingerprint only lasts while a request is pending. */
   private needsLeg(fingerprint: Fingerprint): boolean {
     const { recent, delayed } = this.#context;
     const { request } = fingerprint;
@@ -132,7 +133,7 @@ export class ComparedConnection implements LegSink, Transport {
   private possibleFrontsOf(copy: LegExchange): Set<Leg> {
     const { front, natOriginal } = copy.leg;
     const fronts = new Set(front === null ? [] : [front]);
-    // NAT translates one connection into one other, so no third can have the original.
+    // NAT translates one connection into exactly one other, so only the linked front leg can have the original.
     if (natOriginal !== undefined && front !== null && !front.isClosed && front.exchanges.length > 0) return fronts;
 
     for (const other of this.#context.recent.frontsOf(copy.leg)) {
@@ -142,8 +143,8 @@ export class ComparedConnection implements LegSink, Transport {
   }
 
   /**
-   * Whether another connection may have the same exchange. It is called at the header of the response, and has side effects: it makes this
-   * connection a leg if a twin or a delayed copy may turn up, and pauses the leg's queue if the next segment may reveal a twin.
+   * Whether another connection may have the same exchange. Called when the response's header has been read. It has side effects: it makes
+   * this connection a leg if a twin or a delayed copy may turn up, and pauses the leg's queue if the next segment may reveal a twin.
    */
   mayHaveCounterpart(compared: Compared): boolean {
     const mayGetTwin = this.mayGetTwinWithNextSegment(compared);
@@ -154,8 +155,9 @@ export class ComparedConnection implements LegSink, Transport {
   }
 
   /**
-   * If the capture has a connection's first request only after NAT, the twin before NAT first appears with the translated response, which
-   * is the next segment. The exchange stays queued until that segment has been read, and no longer, to keep the output in order.
+   * Whether the next TCP segment may reveal this connection's twin. Say the capture starts just as a request passes NAT, and has only the
+   * translated request. The client's side then first appears when NAT forwards the response, in the next segment. The exchange stays queued
+   * until that segment has been read, but no longer, so that the output stays in order.
    */
   private mayGetTwinWithNextSegment({ request, first }: Compared): boolean {
     const { segmentSeq, recent } = this.#context;
@@ -175,8 +177,9 @@ export class ComparedConnection implements LegSink, Transport {
     delayed.updateBack(this.ensureLeg(this), bytes);
   }
 
+  /** Stops comparing a request that has ended, unless its connection is a leg or becomes one now. */
   forgetIfAlone(compared: Compared, hasResponse: boolean): void {
-    // If there is a response, `mayHaveCounterpart` made this search at its header.
+    // If there is a response, `mayHaveCounterpart` has already made this search.
     if (!hasResponse) this.findDelayedBack(compared);
     if (compared instanceof LegExchange || this.leg !== null) return;
 
@@ -194,7 +197,7 @@ export class ComparedConnection implements LegSink, Transport {
     queues.add(exchange);
   }
 
-  /** A response whose request is not in the capture is always compared, since the other leg may have the request. */
+  /** Queues a response whose request is not in the capture. Such a response is always compared, since another leg may have the request. */
   loneResponse(lone: Exchange): void {
     const { queues, delayed } = this.#context;
     const { apiKey, first, response, responseState } = lone;
@@ -204,7 +207,7 @@ export class ComparedConnection implements LegSink, Transport {
     const digest = FrameDigest.ofResponse(apiKey, bytes);
     digest.add(0, response.bytes, 0, response.bytes.length);
     const ending = { at: queues.now, response: { bytes, first }, digest, responseState, whyMissing: null };
-    const exchange = new LegExchange(this.ensureLeg(this), lone, response.seq, null, true);
+    const exchange = new LegExchange(this.ensureLeg(this), lone, response.seq, /* request */ null, /* isPostponed */ true);
     exchange.state = { name: 'queued', ending, output: { call: null, exchange: lone } };
 
     this.addToLeg(exchange);
@@ -226,7 +229,7 @@ export class ComparedConnection implements LegSink, Transport {
   }
 
   get route(): Route {
-    // The server can change once: a redirected connection shows its real one only with the first response.
+    // The server's address can change once: on a redirected connection, only the first response shows where the client meant to connect.
     if (this.#route?.server !== this.connection.server) this.#route = routeOf(this.connection, this.#transport.localSide);
     return this.#route;
   }

@@ -22,7 +22,10 @@ function lacksWholeRequest({ call, exchange }: LegOutput): boolean {
   return call === null || (exchange !== null && exchange.request?.damage !== null);
 }
 
-/** If the capture shows that the client got no response, or only a part, the copy's must not take its place. */
+/**
+ * Whether the capture lacks all or part of a response that the client may have got. False if the capture shows that the client got no
+ * response, or only a part: the copy's response would then hide a real failure.
+ */
 function isResponseLost({ call }: LegOutput): boolean {
   if (call === null || call.reason === null) return false;
   return call.responseState === 'answered' || call.responseState === 'not-captured' || call.responseState === 'in-flight';
@@ -36,7 +39,7 @@ export function hasWholeResponse({ call }: LegOutput): boolean {
 export function completed(original: LegOutput, copy: LegOutput): LegOutput {
   const takesRequest = lacksWholeRequest(original) && !lacksWholeRequest(copy);
   const takesResponse = isResponseLost(original) && hasWholeResponse(copy);
-  // The call and the exchange must agree, so neither is completed if the copy's frames are still to come.
+  // The copy has no frames yet if it ended before the last byte of its request. The call must agree with the frames, so neither is changed.
   const lacksFrames = original.exchange !== null && copy.exchange === null;
   if ((!takesRequest && !takesResponse) || lacksFrames) return original;
 
@@ -82,7 +85,7 @@ export function markedAsCopy({ call, exchange }: LegOutput, duplicateOf: Origina
   return { call: call && { ...call, duplicateOf }, exchange: exchange && { ...exchange, duplicateOf } };
 }
 
-/** A copy of which the capture has no original, as if it had been captured on that connection. */
+/** Returns a copy as if it had been captured on `connection`, so that it can take the place of an original that the capture lacks. */
 export function movedTo(connection: KafkaConnection, { call, exchange }: LegOutput): LegOutput {
   return { call: call && { ...call, connection }, exchange: exchange && { ...exchange, connection, parts: partsOf(exchange) } };
 }
@@ -92,8 +95,8 @@ function partsOf(exchange: Exchange): readonly Exchange[] {
 }
 
 /**
- * An exchange that may be kept. The bytes of a Produce or Fetch lie in a reused buffer, so they are copied, unless {@link completed} has
- * done that.
+ * Returns the exchange in a form that is safe to keep. The bytes of a Produce or Fetch lie in a reused buffer, so they are copied, unless
+ * {@link completed} has already copied them.
  */
 export function owned(exchange: Exchange): Exchange {
   if (!recordApis.has(exchange.apiKey) || exchange.parts !== undefined) return exchange;

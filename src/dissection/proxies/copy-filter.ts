@@ -30,7 +30,7 @@ export class CopyFilter {
     this.#skipsCopies = !(options.showsCopies ?? options.observer?.wantsDuplicates);
   }
 
-  /** Whether to leave out something on a connection, because its original is passed on instead. `original` is undefined if it has none. */
+  /** Whether to leave out traffic on `connection` because the same traffic on `original` is passed on. False if there is no original. */
   leavesOut(connection: KafkaConnection, original: ConnectionName | undefined): boolean {
     if (original === undefined || !this.#skipsCopies) return false;
     return this.#options.filter?.admitsConnection?.({ ...connection, ...original }) ?? true;
@@ -53,7 +53,7 @@ export class CopyFilter {
     };
   }
 
-  /** Passes a call of the join stage to the observer. `isPostponed`: the observer has not heard of the request's beginning. */
+  /** Passes a call to the observer, unless it is left out as a copy. `isPostponed`: `observer.request` has not yet been called for it. */
   passCall(call: Call, isPostponed: boolean): void {
     const { observer } = this.#options;
     const { connection, duplicateOf, first } = call;
@@ -77,7 +77,7 @@ export class CopyFilter {
     if (duplicateOf === undefined) return true;
 
     const isLeftOut = this.leavesOut(connection, duplicateOf);
-    // With an observer, `passCall` has counted the copies that are left out, except lone responses, which have no call.
+    // With an observer, `passCall` has counted the copies that are left out, except responses without a request, which have no call.
     const wasCountedAsCall = this.#options.observer !== undefined && request !== null;
     if (!this.#skipsCopies || (isLeftOut && !wasCountedAsCall)) this.#count(connection, duplicateOf, first);
     return !isLeftOut;

@@ -9,9 +9,9 @@ import { mayForward, type Route, routeOf } from './route.ts';
 /**
  * Finds the other leg of an exchange while TCP reassembly holds it back, as it does after a loss and at the start of a capture.
  *
- * Say the capture lacks a packet of the client. Its next request, of 87 bytes, is then held for seconds, while the proxy's copy arrives at
- * once and seems to have no original. So the held segments of other connections are searched for a frame of 87 bytes, and if one has it,
- * the copy waits too. Legs that are linked know each other without this. `requestBytes` is null for a lone response.
+ * Say the capture lacks a packet from the client. Reassembly then holds the client's next request, of 87 bytes, for seconds, while the
+ * proxy's copy arrives at once and seems to have no original. So the held segments of other connections are searched for a frame of 87
+ * bytes. If such a frame is found, the copy waits for it. Linked legs already refer to each other, and need no search.
  */
 export class DelayedLegs {
   readonly #waiting: () => WaitingConnections;
@@ -27,7 +27,7 @@ export class DelayedLegs {
     return this.#waiting().findOther(transport.connection.stream, mayHaveOriginal);
   }
 
-  /** A connection that may hold back the copy of an exchange. */
+  /** A connection that may hold back the copy of an exchange. `requestBytes` is null if the capture has only the response. */
   backOf(transport: Transport, requestBytes: number | null): WaitingConnection | null {
     const route = transport.route;
     const { stream } = transport.connection;
@@ -37,7 +37,7 @@ export class DelayedLegs {
     });
   }
 
-  /** Updates `delayedFront` of the exchange's leg, and returns whether it has one. */
+  /** Looks for a connection that may hold back the exchange's original, and stores it in `leg.delayedFront`. Returns whether one exists. */
   updateFront({ leg, request }: LegExchange): boolean {
     if (leg.delayedFront?.isWaiting) return true;
 
@@ -46,7 +46,7 @@ export class DelayedLegs {
     return leg.delayedFront !== null;
   }
 
-  /** Updates `delayedBack` of a leg. */
+  /** Looks for a connection that may hold back the copy of a request on `leg`, and stores it in `leg.delayedBack`. */
   updateBack(leg: Leg, requestBytes: number | null): void {
     if (leg.delayedBack?.isWaiting) return;
 
@@ -59,7 +59,7 @@ export class DelayedLegs {
 }
 
 function waitingRouteOf(connection: WaitingConnection): Route {
-  // The TCP stage only keeps this value for us, and doesn't know its type.
+  // `route` is a cache that the TCP stage provides without knowing its type, hence the cast.
   connection.route ??= routeOf(connection, connection.localSide);
   return connection.route as Route;
 }

@@ -8,13 +8,13 @@ import { type Leg, LegExchange, type Transport } from './leg.ts';
 import type { Route } from './route.ts';
 
 export interface PostponedSink {
-  /** Tells the analysis that a request began. That was postponed while the request might have been a copy. */
+  /** Tells the analysis that a request began. This call was postponed for as long as the request might have been a copy. */
   request(connection: KafkaConnection, request: LegRequest): void;
 }
 
 /**
  * The checksum and addresses of a pending request, by which a proxy's or NAT's copy of it can be recognised. The first requests of every
- * connection get one. Nothing else is kept until the connection becomes a {@link Leg}, a possible side of a proxy or NAT.
+ * connection get a fingerprint. Nothing else is kept until the connection becomes a {@link Leg}, a possible side of a proxy or NAT.
  */
 export class Fingerprint implements ComparedRequest {
   readonly transport: Transport;
@@ -24,7 +24,7 @@ export class Fingerprint implements ComparedRequest {
   /** The stream offset of the request's first byte. */
   readonly offset: number;
   readonly route: Route;
-  /** The analysis hasn't been told that the request began. See {@link hasUncertainAddresses}. */
+  /** The analysis hasn't been told that the request began, because later packets may change its addresses. */
   readonly isPostponed: boolean;
   /** Its index in the ring buffer of `RecentRequests`; -1 if it has none. */
   slot = -1;
@@ -53,7 +53,7 @@ export class Fingerprint implements ComparedRequest {
     return exchange;
   }
 
-  /** Stops comparing the request, which has found no counterpart. Counts it as unmatched, and announces it if it was postponed. */
+  /** Stops comparing a request that has no original or copy. Counts it as unmatched, and tells the analysis of it if it was postponed. */
   forget(sink: PostponedSink): void {
     const { transport, request } = this;
     request.compared = null;

@@ -2,8 +2,8 @@ import { scaledToHeap } from '../../base/platform/heap.ts';
 import { MAX_COMPARED_RESPONSES } from '../../limits.ts';
 
 /**
- * Two maps that hold the latest additions, up to {@link MAX_COMPARED_RESPONSES}, or fewer in a small heap.
- * The older is dropped when the newer one is full, which is faster than deleting the oldest entry at each addition.
+ * A cache of the latest entries, up to {@link MAX_COMPARED_RESPONSES}, or fewer in a small heap. Each of its two maps holds up to half.
+ * When the newer map is full, it replaces the older map, which is faster than deleting the oldest entry at each addition.
  */
 export class Generations<Key, Value> {
   newer = new Map<Key, Value>();

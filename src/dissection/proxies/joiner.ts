@@ -1,5 +1,6 @@
 // A capture at a proxy or NAT has each exchange on two connections, called legs: the original on the client's side (front), and its copy on
-// the broker's (back). Two legs are linked once an exchange has proven that one repeats the other.
+// the broker's (back). Two legs are linked once an exchange has proven that one repeats the other. To join two exchanges is to recognise
+// them as original and copy.
 
 import { isLater } from '../../pipeline/capture/packet.ts';
 import type { Original } from '../../pipeline/kafka/exchange.ts';
@@ -36,24 +37,24 @@ export class Joiner {
     }
 
     // Say two possible originals have the same request. One ended without a response, and the other is pending. A copy that has a response
-    // more likely belongs to the second, so wait for that.
+    // more likely belongs to the pending original, so wait for that to end.
     const mayGetBetterOriginal = best?.response === null && copy.response !== null && pendingOriginalsOf(copy).length > 0;
     return mayWait && mayGetBetterOriginal ? null : best;
   }
 
-  /** An exchange that is incomplete on one leg proves nothing, but the next one of its leg may prove that the legs belong together. */
+  /** Tries to link the legs by the exchange that is queued behind `copy`, if `copy` or its original is too incomplete to prove the link. */
   linkByLaterExchange(copy: LegExchange): void {
     const next = copy.leg.queue[1];
     if (next === undefined || !next.isFullyCompared || !hasUnprovenOriginal(copy)) return;
 
-    const original = this.originalOf(next, false);
+    const original = this.originalOf(next, /* mayWait */ false);
     if (original === null || this.#isOriginalAtLikelyBroker(next, original)) return;
     if (compareResponses(next, original, this.#rewritten) === 'equal') copy.leg.link(original.leg);
   }
 
   /**
-   * Links the legs, completes the original, and marks the copy. None of that happens if the match may be chance. The copy also stays
-   * unmarked if only it has the response to one of the {@link configAndAdminApis}.
+   * Links the legs, gives the original any request or response that it lacks, and marks the copy. None of that happens if the match may be
+   * chance. For the {@link configAndAdminApis}, the copy also stays unmarked if it has the whole response and the original doesn't.
    */
   join(copy: LegExchange, output: LegOutput, original: LegExchange): void {
     const back = copy.leg;
@@ -69,7 +70,7 @@ export class Joiner {
     if (isRewritten) back.isRewritten = true;
     else back.link(front);
 
-    // The copy's response has the brokers' addresses, not those that the proxy gave the client, so it must not stand in for the original's.
+    // If the proxy rewrites addresses, the copy's response is not what the client got, so it must not replace the original's response.
     const { state } = original;
     const mayBeRewritten = back.isRewritten && addressApis.has(copy.apiKey);
     if (state.name === 'queued' && !mayBeRewritten) state.output = completed(state.output, output);
@@ -79,12 +80,12 @@ export class Joiner {
     copy.duplicateOf = duplicateOf;
   }
 
-  /** The supposed proxy has answered other requests itself, as a broker does, so the match may be chance. */
+  /** Whether the match may be chance: few requests have matched yet, and the supposed proxy has answered others itself, like a broker. */
   #isOriginalAtLikelyBroker(copy: LegExchange, original: LegExchange): boolean {
     return !copy.leg.isConclusive && this.brokers.has(original.leg.route.listener, copy.transport.lacksBytes);
   }
 
-  /** Counts a match as evidence of a proxy, and records where that forwards to. Returns false if the match may still be chance. */
+  /** Counts a match as evidence of a proxy. Returns false if the match may still be chance, and otherwise records the proxy's target. */
   #acceptAsForwarded(copy: LegExchange, original: LegExchange): boolean {
     const mayBeChance = this.#isOriginalAtLikelyBroker(copy, original);
     copy.leg.matchedRequests++;
@@ -96,20 +97,20 @@ export class Joiner {
   }
 
   /**
-   * Handles an exchange whose wait has ended without an original. Marks it as a copy if that can be presumed. Otherwise it may count as
-   * evidence that its leg repeats no other.
+   * Handles an exchange for which no original was found. It is still marked as a copy if its leg is known to repeat another, and the
+   * original was lost or could not be compared. Otherwise, the exchange may count as evidence that its leg is not a back leg.
    */
   concludeWithoutOriginal(exchange: LegExchange): void {
     const { leg, apiKey, request } = exchange;
     if (exchange.isPostponed) exchange.duplicateOf = presumedOriginalOf(exchange) ?? lostOriginalOf(exchange);
     if (exchange.duplicateOf !== undefined || request === null) return;
-    // A limit has ended the wait before the responses could be compared, which says nothing against the legs.
+    // A time or memory limit has ended the wait before the responses could be compared, which is no evidence against the link.
     if (pendingOriginalsOf(exchange).length > 0) return;
 
     if (exchange.originals.some((original) => this.#hasOtherResponse(exchange, original))) leg.isLinkInDoubt = true;
     if (notAlwaysForwardedApis.has(apiKey)) return;
 
-    // If the capture has all bytes of the front leg, it would have had the original.
+    // The capture has all bytes of the front leg, so packet loss can't explain why the original is missing.
     if (leg.front?.transport.lacksBytes === false) leg.isLinkInDoubt = true;
     leg.countUnmatched(isContradicted(exchange));
   }
@@ -123,7 +124,7 @@ function showsWholeResponse({ state }: LegExchange): boolean {
   return state.name === 'queued' ? hasWholeResponse(state.output) : state.name === 'emitted' && state.hadWholeResponse;
 }
 
-/** Prefers an exchange whose response could be compared, then the linked leg, then the one that began first. */
+/** Whether `one` is a likelier original than `other`. The criteria, in order: it has a response, is on the linked leg, began first. */
 function isLikelier({ leg }: LegExchange, one: LegExchange, other: LegExchange): boolean {
   if ((one.response === null) !== (other.response === null)) return one.response !== null;
   if ((one.leg === leg.front) !== (other.leg === leg.front)) return one.leg === leg.front;
@@ -134,15 +135,15 @@ function isLikelier({ leg }: LegExchange, one: LegExchange, other: LegExchange):
 function presumedOriginalOf(copy: LegExchange): Original | undefined {
   const { leg, apiKey, seq } = copy;
   const { front, natOriginal } = leg;
-  const isCritical = configAndAdminApis.has(apiKey);
-  const isPending = pendingOriginalsOf(copy).some((original) => original.leg === front);
-  if (front !== null && isPending) return isCritical ? undefined : leg.originalOn(front);
+  const isConfigOrAdmin = configAndAdminApis.has(apiKey);
+  const hasPendingOriginal = pendingOriginalsOf(copy).some((original) => original.leg === front);
+  if (front !== null && hasPendingOriginal) return isConfigOrAdmin ? undefined : leg.originalOn(front);
 
   if (natOriginal === undefined) return undefined;
   // If a possible original is still without a copy, the comparison has rejected it for this exchange. So presume nothing.
   if (copy.originals.some(({ legsWithCopy }) => legsWithCopy.length === 0)) return undefined;
 
-  if (front !== null && isOriginalHeldBack(copy, front) && !isCritical) return natOriginal;
+  if (front !== null && isOriginalHeldBack(copy, front) && !isConfigOrAdmin) return natOriginal;
 
   // NAT forwards every byte, so the exchange is a copy if the capture has the same bytes before NAT.
   const twin = leg.transport.natTwin;
@@ -150,14 +151,14 @@ function presumedOriginalOf(copy: LegExchange): Original | undefined {
   return isCapturedBeforeNat ? natOriginal : undefined;
 }
 
-/** NAT sends nothing by itself, so an exchange that the capture has only after NAT was lost before it. */
+/** The connection of an original that the capture has lost. NAT sends no requests of its own, so an exchange after NAT had an original. */
 function lostOriginalOf(copy: LegExchange): Original | undefined {
   const { front, natOriginal } = copy.leg;
   if (front === null || natOriginal === undefined || copy.originals.length > 0 || isOriginalHeldBack(copy, front)) return undefined;
   return { ...natOriginal, isLost: true };
 }
 
-/** Whether it had the request of another exchange, but both were compared in full and are not the same. */
+/** Whether a possible original with an equal request was compared with `copy` in full, and proved to be a different exchange. */
 function isContradicted(copy: LegExchange): boolean {
   return copy.isFullyCompared && copy.originals.some((original) => original.isFullyCompared && !original.hasProxyCopy);
 }

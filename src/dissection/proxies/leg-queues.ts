@@ -17,11 +17,11 @@ import { awaitsCompletion, awaitsOriginal, expectsCopy, isUndecided } from './wa
 const EXCHANGE_BYTES = 2048;
 /** How often, in capture time, the waits are checked. */
 const CHECK_NANOS = 1e8;
-/** The time advances by this for each packet without a timestamp, so that waits end in such a capture too. */
+/** The time advances by this for each packet without a timestamp, so that waits also end in a capture without timestamps. */
 const UNTIMED_PACKET_NANOS = 1e6;
 
 export interface QueueSink extends Required<ExchangeSink> {
-  /** `isPostponed`: the traffic sink has not heard of the request's beginning. */
+  /** `isPostponed`: the analysis has not yet been told that the request began, because the request might have been a copy. */
   call(call: Call, isPostponed: boolean): void;
 }
 
@@ -29,7 +29,7 @@ export interface QueueSink extends Required<ExchangeSink> {
  * Takes the exchanges that have ended from `queued` to `emitted`, and forgets them once no copy can come.
  *
  * Each leg has a queue, because later stages rely on the order of a connection: a login precedes the requests of its principal. If
- * exchange 5 waits for its original, exchange 6 waits behind it, even if its own original is known.
+ * exchange 5 waits for its original, exchange 6 waits behind it, even if the original of exchange 6 is known.
  */
 export class LegQueues {
   /** Capture time in nanoseconds. It never decreases, even if the timestamps go back. It was last advanced at `#checkedAt`. */
@@ -41,7 +41,7 @@ export class LegQueues {
   /** The legs with queued or emitted exchanges. */
   readonly #legs = new Set<Leg>();
   #keptBytes = 0;
-  /** {@link MAX_HELD_COPY_BYTES} doesn't count this exchange, so that a response of any size can wait for its original. */
+  /** The largest kept exchange doesn't count towards {@link MAX_HELD_COPY_BYTES}, so that a copy of any size can wait for its original. */
   #largest: LegExchange | null = null;
   /** Nothing is emitted from this leg until {@link resume}. */
   #paused: Leg | null = null;
@@ -62,7 +62,7 @@ export class LegQueues {
     if (exchange.originals.length > 0) exchange.originals = exchange.originals.filter((each) => !isRejectedByBroker(exchange, each));
 
     leg.queue.push(exchange);
-    // The copies are released first: if the capture lacks part of this exchange, a copy can supply it only until this one is emitted.
+    // The copies are released first, because a copy can supply a missing part of this exchange only while this exchange is still queued.
     for (const back of waitingBacksOf(exchange)) this.#release(back);
     this.#release(leg);
 
@@ -82,7 +82,7 @@ export class LegQueues {
     else this.#emitMarked(exchange, { call: null, exchange: frames });
   }
 
-  /** The sink hears of the close only after the leg's queued exchanges. */
+  /** Records that a leg's connection has closed. The sink is told only after the leg's queued exchanges have been emitted. */
   close(leg: Leg, closing: Closing): void {
     leg.isClosed = true;
     for (const back of leg.backs) this.#release(back);
@@ -91,6 +91,7 @@ export class LegQueues {
     this.#release(leg);
   }
 
+  /** Holds a leg's exchanges while the next TCP segment may reveal the same connection before NAT. Only one leg is paused at a time. */
   pause(leg: Leg): void {
     this.resume();
     this.#paused = leg;
@@ -118,14 +119,14 @@ export class LegQueues {
   /** Ends all waits. The back legs go first, so that their copies can supply missing requests or responses to the queued originals. */
   flush(): void {
     this.resume();
-    for (const leg of this.#legs) if (leg.front !== null) this.#release(leg, false);
+    for (const leg of this.#legs) if (leg.front !== null) this.#release(leg, /* mayWait */ false);
     for (const leg of this.#legs) {
-      this.#release(leg, false);
+      this.#release(leg, /* mayWait */ false);
       this.#forgetEmitted(leg, () => true);
     }
   }
 
-  /** Emits the exchanges of a leg's queue up to the first that waits, and then the originals that have waited for them. */
+  /** Emits a leg's queued exchanges until one has to wait. Then does the same for the legs of their originals, which may have waited. */
   #release(leg: Leg, mayWait = true): void {
     if (leg === this.#paused) return;
 
@@ -179,7 +180,7 @@ export class LegQueues {
   /** Emits an exchange, marked if it is a copy. If the capture lacks its original, it is also emitted unmarked, in the original's place. */
   #emitMarked({ leg, duplicateOf, isPostponed }: LegExchange, output: LegOutput): void {
     this.#emit(duplicateOf === undefined ? output : markedAsCopy(output, duplicateOf), isPostponed);
-    if (duplicateOf?.isLost && leg.front !== null) this.#emit(movedTo(leg.front.connection, output), true);
+    if (duplicateOf?.isLost && leg.front !== null) this.#emit(movedTo(leg.front.connection, output), /* isPostponed */ true);
   }
 
   #emit({ call, exchange }: LegOutput, isPostponed: boolean): void {
@@ -204,7 +205,7 @@ export class LegQueues {
     this.#legs.add(exchange.leg);
   }
 
-  /** Frees an exchange that no copy will look for. If it was answered and has no copy, its server is probably a broker, not a proxy. */
+  /** Frees an exchange that no copy will look for. If it was answered without a copy, that is evidence that its server is a broker. */
   #forget(exchange: LegExchange): void {
     const { leg, apiKey, request, response, duplicateOf, copies } = exchange;
     const isAnswered = request !== null && response !== null && duplicateOf === undefined;
@@ -230,8 +231,8 @@ export class LegQueues {
 }
 
 /**
- * The legs whose copies may be waiting for this exchange. If several have an identical copy, the first in this list gets the original. So
- * the legs that are known to repeat this one come first, and then the others, by when their copy began.
+ * The legs whose copies may be waiting for this exchange. If several legs have an identical copy, the first in this list gets the original.
+ * So the back legs that are linked with the exchange's leg come first. The unlinked legs follow, in the order in which their copies began.
  */
 function waitingBacksOf({ leg, copies }: LegExchange): readonly Leg[] {
   if (copies.every((copy) => copy.leg.front === leg)) return leg.backs;

@@ -3,12 +3,12 @@
 // decoded.
 //
 // The requests and responses must be equal, apart from what a Kafka proxy rewrites. But a healthy client sends equal requests all the time,
-// so the two must also lie where a copy would:
+// so the sequence numbers or the order of the packets must fit too:
 //
 // - NAT rewrites only the addresses, so the copy has the same correlation id and TCP sequence number as its original. Two connections with
 //   the same sequence numbers are called twins.
-// - A proxy opens a connection of its own. Its exchange lies within the client's: if that has the packets 10 and 13, the copy's are
-//   between those two.
+// - A proxy opens a connection of its own, and its exchange is nested in the client's. If the client's request is packet 10 and the
+//   response to the client is packet 13, the copy's request and response lie between those packets.
 //
 // Two legs are linked once an exchange has proven that one repeats the other. A lone response is one whose request is not in the capture.
 
@@ -46,7 +46,10 @@ export function haveSameSeq(copy: LegExchange, original: LegExchange): boolean {
   return copy.seq !== null && copy.seq === original.seq;
 }
 
-/** For two twins. Sequence numbers are of no use with TLS, or if a firewall rewrites them. Stream offsets or times decide then. */
+/**
+ * Whether two exchanges of twins are at the same position in their TCP streams. Sequence numbers normally decide. With TLS, or if a
+ * firewall rewrites the sequence numbers, stream offsets or times decide instead.
+ */
 function isAtSamePlaceInStream(copy: LegExchange, original: LegExchange): boolean {
   if (isRenumbered(copy, original)) return false;
 
@@ -68,7 +71,10 @@ function isRenumbered(copy: LegExchange, original: LegExchange): boolean {
   return copy.correlationId !== original.correlationId;
 }
 
-/** A Kafka proxy such as Kroxylicious assigns its own correlation ids. That is accepted only where the addresses point to a proxy. */
+/**
+ * Whether the correlation ids and stream numbers fit a proxy. A TCP proxy keeps the correlation ids. A Kafka proxy such as Kroxylicious
+ * assigns its own, but a different id is weaker evidence, so it is accepted only if the addresses clearly point to a proxy.
+ */
 function haveIdsOfProxy(copy: LegExchange, original: LegExchange): boolean {
   const back = copy.leg;
   const front = original.leg;
@@ -80,7 +86,7 @@ function haveIdsOfProxy(copy: LegExchange, original: LegExchange): boolean {
   return back.front === front || !front.connection.fromStart || back.connection.stream > front.connection.stream;
 }
 
-/** A proxy forwards a request after it has received it, and can't pass on a response that it has not received. */
+/** Whether the copy lies between the original's request and response, since a proxy can pass on only what it has already received. */
 function isNestedInTime(copy: LegExchange, original: LegExchange): boolean {
   if (original.request !== null && !isLater(copy.first, original.first)) return false;
   // No response ends a Produce with acks=0, so only this limit keeps a much later request from passing for its copy.
@@ -93,8 +99,8 @@ function isNestedInTime(copy: LegExchange, original: LegExchange): boolean {
 }
 
 /**
- * A Kafka proxy may offer an API version that the broker lacks, and the broker then closes the back leg while the client still waits. That
- * exchange must stay visible, so that an analysis can report it. Call this when `copy` ends.
+ * Whether the back leg closed on a Kafka proxy's request while the client still waits. That happens if the proxy advertises an API version
+ * that the broker lacks. Such an exchange must not be hidden as a copy, so that an analysis can report it. Call this when `copy` ends.
  */
 export function isRejectedByBroker(copy: LegExchange, original: LegExchange): boolean {
   return original.state.name === 'pending' && isRenumbered(copy, original) && isClosed(copy.ending?.whyMissing ?? null);
@@ -115,7 +121,7 @@ export function compareResponses(copy: LegExchange, original: LegExchange, rewri
 
   const { apiKey, request, leg } = copy;
   if (request === null || leg.isTwinOf(original.leg)) return 'different';
-  // A Kafka proxy offers only the versions that it supports itself.
+  // A Kafka proxy changes the ApiVersions response, to advertise only the versions that it supports itself.
   if (apiKey === API_VERSIONS && isRenumbered(copy, original)) return 'rewritten';
 
   const hasOtherAddresses = addressApis.has(apiKey) && rewritten.differOnlyInAddresses(apiKey, request.apiVersion, one.bytes, other.bytes);
@@ -123,8 +129,8 @@ export function compareResponses(copy: LegExchange, original: LegExchange, rewri
 }
 
 /**
- * Whether two exchanges that have ended are the same, given that {@link mayBeCopyOf} holds. The less of them could be compared, the more
- * must be known about their legs.
+ * Whether two exchanges that have ended are the same, given that {@link mayBeCopyOf} holds. If only parts of them could be compared, other
+ * evidence is needed, such as a link between their legs.
  */
 export function areSameExchange(copy: LegExchange, original: LegExchange, rewritten: RewrittenResponses): boolean {
   const responses = compareResponses(copy, original, rewritten);
@@ -147,7 +153,7 @@ export function areSameExchange(copy: LegExchange, original: LegExchange, rewrit
   return (copy.isFullyCompared && original.isFullyCompared) || areIncompleteAlike(copy, original);
 }
 
-/** Whether a Kafka proxy's legs have no other exchange at that time that could be the original. */
+/** Whether the proxy is known to assign its own correlation ids, and `original` is the only candidate that still fits `copy`. */
 function isOnlyOriginal(copy: LegExchange, original: LegExchange, rewritten: RewrittenResponses): boolean {
   const isPossible = (other: LegExchange) => mayBeCopyOf(copy, other) && compareResponses(copy, other, rewritten) !== 'different';
   return copy.leg.isRenumbered && copy.originals.every((other) => other === original || !isPossible(other));
@@ -156,11 +162,12 @@ function isOnlyOriginal(copy: LegExchange, original: LegExchange, rewritten: Rew
 /**
  * Whether two incomplete exchanges lack the same part, and may therefore count as the same.
  *
- * A snapshot length, a capture filter or a close cuts both legs alike, and the first two may cut every exchange. If only complete exchanges
- * counted, such legs would never be linked. A lost packet is no such case: it affects one leg, and may hide a difference.
+ * A snapshot length, a capture filter or a closed connection truncates both legs alike. A snapshot length or filter may truncate every
+ * exchange, so the legs would never be linked if only complete exchanges counted. A response that is missing because of packet loss doesn't
+ * count: a loss affects only one leg, and may hide a difference.
  */
 function areIncompleteAlike(copy: LegExchange, original: LegExchange): boolean {
-  // One such request can be the cause of an incident, so a partial match is not enough to hide it.
+  // A single config or admin request can be the cause of an incident, so a partial match is not enough to hide it.
   if (configAndAdminApis.has(copy.apiKey) || copy.ending === null || original.ending === null) return false;
   if (copy.response === null && original.response === null) return copy.ending.whyMissing !== 'gap' && original.ending.whyMissing !== 'gap';
   return copy.response !== null && original.response !== null && !copy.isFullyCompared && !original.isFullyCompared;

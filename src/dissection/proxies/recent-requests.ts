@@ -9,15 +9,15 @@ import { mayForward, type Route } from './route.ts';
 
 /** This many requests are searched. Few are enough, since a proxy forwards a request within milliseconds. */
 const SLOTS = 256;
-/** A leg that is still looking for its other leg isn't displaced. One addition skips at most this many, which bounds its work. */
+/** A leg that is still looking for its other leg keeps its slot. One addition skips at most this many such legs, which bounds the work. */
 const MAX_SPARED_LEGS = 16;
 
 /** A fingerprint stands for one request of a connection that is not known to be a leg. A leg has one entry for all its requests. */
 type Entry = Fingerprint | Leg;
 
 /**
- * The latest compared requests of all connections, among which a new one finds its other leg by the addresses. A request from 10.0.0.5 may
- * be the copy of a recent one that went to 10.0.0.5, since that host may be a proxy (`route.ts`). The caller then compares their bytes.
+ * The latest compared requests of all connections, searched by address for the other leg of a new request. A request from 10.0.0.5 may be
+ * the copy of a recent request to 10.0.0.5, since that host may be a proxy (`route.ts`). The caller then compares their bytes.
  */
 export class RecentRequests {
   /** A ring buffer. Addition N has the slot N % SLOTS. */
@@ -25,15 +25,15 @@ export class RecentRequests {
   #additions = 0;
   readonly #onDisplaced: (fingerprint: Fingerprint) => void;
 
-  // The number of the last addition of each kind. If it is too old, the buffer has no such entry, and isn't searched. In a capture without
-  // a proxy or NAT, that spares nearly all searches.
+  // For each kind of entry, the value of `#additions` when it was last added. After SLOTS more additions, the buffer has no entry of that
+  // kind, and isn't searched for one. In a capture without a proxy or NAT, this avoids nearly all searches.
   readonly #lastByReceiver = new Map<number, number>();
   #lastToLoopback = -SLOTS;
   #lastInbound = -SLOTS;
   #lastLeg = -SLOTS;
   #lastUnlinkedTwin = -SLOTS;
   /** The latest packet in which an exchange of an added leg began. */
-  #latest: PacketPosition = noPosition();
+  #latestExchangeStart: PacketPosition = noPosition();
 
   constructor(onDisplaced: (fingerprint: Fingerprint) => void) {
     this.#onDisplaced = onDisplaced;
@@ -59,7 +59,7 @@ export class RecentRequests {
     entry.slot = -1;
   }
 
-  /** In the order of their requests. */
+  /** The fingerprints of one connection, in the order of their requests. */
   fingerprintsOf(transport: Transport): Fingerprint[] {
     const own = this.#entries.filter((entry): entry is Fingerprint => entry instanceof Fingerprint && entry.transport === transport);
     return own.sort((one, other) => one.request.ordinal - other.request.ordinal);
@@ -89,12 +89,12 @@ export class RecentRequests {
    * The legs that are not linked with `front`, and may already have the copy of a request that began in the packet `first`. `first` is null
    * if the capture has only the response.
    *
-   * A copy is captured after its original, so it is here first only in two cases. TCP reassembly may have delivered the original late. Or
+   * A copy is captured after its original, so it is added first only in two cases. TCP reassembly may have delivered the original late. Or
    * the capture lacks the first packets before NAT, so that the twin after NAT was seen first and counts as the original.
    */
   backsOf(front: Entry, first: PacketPosition | null): readonly Leg[] {
     if (!this.#isRecent(this.#lastLeg)) return NONE;
-    const mayBeDeliveredLate = first === null || isLater(this.#latest, first);
+    const mayBeDeliveredLate = first === null || isLater(this.#latestExchangeStart, first);
     if (!mayBeDeliveredLate && !this.hasUnlinkedTwin) return NONE;
 
     const { transport, route } = front;
@@ -137,6 +137,6 @@ export class RecentRequests {
     this.#lastLeg = addition;
     if (entry.front === null && twinStreamOf(entry.transport) !== null) this.#lastUnlinkedTwin = addition;
     const first = entry.exchanges.at(-1)?.first;
-    if (first !== undefined && !isLater(this.#latest, first)) this.#latest = first;
+    if (first !== undefined && !isLater(this.#latestExchangeStart, first)) this.#latestExchangeStart = first;
   }
 }

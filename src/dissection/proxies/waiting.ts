@@ -15,19 +15,19 @@ import type { Leg, LegExchange } from './leg.ts';
 import { mayBeCopyOf } from './matching.ts';
 import { MAX_FORWARDING_NANOS } from './route.ts';
 
-/** Longer than TCP reassembly waits for missing bytes. */
+/** The usual limit of a wait. It is longer than TCP reassembly waits for missing bytes, so that a leg that is held back arrives in time. */
 const MAX_WAIT_NANOS = 2 * WAIT_NANOS_UNSEEN;
 
 function nanosWaited({ ending }: LegExchange, now: number): number {
   return ending === null ? 0 : now - ending.at;
 }
 
-/** The possible originals of an exchange that have not ended. */
+/** Those possible originals of `copy` that have not ended yet. */
 export function pendingOriginalsOf(copy: LegExchange): LegExchange[] {
   return copy.originals.filter((original) => original.state.name === 'pending' && mayBeCopyOf(copy, original));
 }
 
-/** Whether it matches an exchange of a leg that is not known to be its front, but one of the two is incomplete. */
+/** Whether `copy` matches an exchange that has ended, but without proof: one of the two is incomplete, and there is no trusted link. */
 export function hasUnprovenOriginal(copy: LegExchange): boolean {
   if (copy.leg.trustedFront !== null) return false;
 
@@ -40,8 +40,8 @@ export function awaitsOriginal(copy: LegExchange, now: number): boolean {
   const { leg } = copy;
   const waited = nanosWaited(copy, now);
   const pending = pendingOriginalsOf(copy);
-  // If the original's response was lost, that shows only when its connection is used again or closed. So this wait has no time limit. It
-  // delays no other exchange, since nothing is queued behind this copy.
+  // If the capture lost the original's response, the original stays pending until its connection is used again or closed. So this wait has
+  // no time limit. It delays no other exchange, since nothing is queued behind this copy.
   if (leg.queue.length === 1 && pending.some((original) => original.leg === leg.front)) return true;
 
   if (waited > MAX_WAIT_NANOS) return false;
@@ -52,7 +52,7 @@ export function awaitsOriginal(copy: LegExchange, now: number): boolean {
   return leg.front === null ? awaitsTwin(copy, waited) : awaitsFront(copy, leg.front, waited);
 }
 
-/** {@link awaitsOriginal} for a leg that is linked. */
+/** Whether the original may still appear on the linked front leg. `waited` is in nanoseconds. */
 function awaitsFront(copy: LegExchange, front: Leg, waited: number): boolean {
   if (isOriginalHeldBack(copy, front)) return true;
   if (front.isClosed || isOvertaken(copy, front)) return false;
@@ -73,8 +73,8 @@ function isOvertaken(copy: LegExchange, { lastAnswered }: Leg): boolean {
 }
 
 /**
- * {@link awaitsOriginal} for a leg that isn't linked. If its twin lacks the request, only a later exchange can confirm that the twin is
- * this connection before NAT.
+ * Whether an exchange of an unlinked leg must wait for its twin, which may still deliver the original. If the twin has lost the request,
+ * the exchange waits too, because a later exchange can still confirm that the twin is this connection before NAT.
  */
 function awaitsTwin({ leg, seq }: LegExchange, waited: number): boolean {
   const twin = leg.transport.natTwin;
@@ -89,7 +89,7 @@ export function awaitsCompletion(original: LegExchange, now: number): boolean {
   return original.copies.some((copy) => isUndecided(copy, original)) || expectsCopy(original, now);
 }
 
-/** Whether a copy may still need to find this exchange. One that has found it keeps its own reference. */
+/** Whether a copy may still search for this exchange. Copies that have already found it don't count: they keep a reference to it. */
 export function expectsCopy(original: LegExchange, now: number): boolean {
   const { leg, request } = original;
   const waited = nanosWaited(original, now);
@@ -104,12 +104,12 @@ export function expectsCopy(original: LegExchange, now: number): boolean {
   return leg.backs.some((back) => mayStillCopy(back, original) && mayStillSearch(back));
 }
 
-/** An original has at most one copy on each twin, and at most one from a proxy. */
+/** Whether `original` can still get a copy on `back`. An original has at most one copy on each twin, and at most one from a proxy. */
 function mayStillCopy(back: Leg, original: LegExchange): boolean {
   return back.isTwinOf(original.leg) ? !original.legsWithCopy.includes(back) : !original.hasProxyCopy;
 }
 
-/** Whether an exchange may still be joined to `original` as its copy. */
+/** Whether `copy` may still turn out to be the copy of `original`. */
 export function isUndecided(copy: LegExchange, original: LegExchange): boolean {
   return copy.originals.includes(original) && mayBeCopyOf(copy, original);
 }
