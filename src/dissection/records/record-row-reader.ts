@@ -21,7 +21,7 @@ import { codeName } from '../../protocol/schema/enums.ts';
 import { errorNames } from '../../protocol/schema/error-codes.ts';
 
 /** After 2^31 - 1, a producer's sequence continues at 0 (`DefaultRecordBatch.incrementSequence`). */
-const SEQUENCES = 2 ** 31;
+const SEQUENCE_MODULUS = 2 ** 31;
 
 export interface RecordRowReaderOptions extends RecordsShown {
   /** The names of the captures, by index. */
@@ -41,8 +41,9 @@ interface RecordsMessage {
 
 /** What the rest of an exchange says about the records of a partition. */
 interface PartitionContext {
-  /** The offset that the broker gave to the first written record; -1 if it gave none, and null for records that are read. */
+  /** Produce: the offset that the broker gave to the first record, or -1 without a successful response. Null for the other APIs. */
   readonly baseOffset: number | null;
+  /** Fetch: the offset that the client asked for. -1 if that offset is unknown, and for the other APIs. */
   readonly fetchOffset: number;
   readonly aborted: AbortedTransactions | null;
   readonly acquired: AcquiredOffsets | null;
@@ -58,7 +59,10 @@ interface BatchContext {
 
 /** Finds the records in Produce, Fetch and ShareFetch exchanges. Unreadable batches are reported to the exchange's context. */
 export class RecordRowReader {
-  /** Counts what has no rows, and the records whose contents also need `showSecrets`. */
+  /**
+   * Counts what the rows lack: exchanges whose message with the records is missing or only partly decoded, batches whose records were
+   * removed by redaction, and records of internal topics, whose contents are shown only with `showSecrets`.
+   */
   readonly missing = { incompleteExchanges: 0, redactedBatches: 0, internalRecords: 0 };
   readonly #options: RecordRowReaderOptions;
   readonly #sink: RecordSink;
@@ -69,7 +73,7 @@ export class RecordRowReader {
     this.#sink = sink;
   }
 
-  /** Call this if the streams are numbered anew. */
+  /** Call this if the captures are read again, since the TCP streams, by which fetch offsets are remembered, then get new numbers. */
   forgetStreams(): void {
     this.#fetchOffsets = new FetchOffsets();
   }
@@ -89,13 +93,13 @@ export class RecordRowReader {
 
   #readMessage(source: RecordsMessage): void {
     const { decoded, context, message, frame } = source;
-    const results = message === decoded.request && decoded.response !== null ? byPartition(outlineOf(decoded.response)) : null;
+    const produceResults = message === decoded.request && decoded.response !== null ? byPartition(outlineOf(decoded.response)) : null;
 
     for (const topic of outlineOf(message).topics) {
       for (const data of topic.partitions) {
         if (data.records === NO_ENTRY || contentBytes(message, data.records) === 0) continue;
 
-        const result = results?.get(`${data.partition} ${topic.topic}`);
+        const result = produceResults?.get(`${data.partition} ${topic.topic}`);
         const appendTime = result?.logAppendTimeMs ?? -1;
         const carried: CarriedPartition = {
           name: topic.isId ? context.topics.get(topic.topic) : topic.topic,
@@ -164,7 +168,7 @@ export class RecordRowReader {
     for (const record of batch.records()) {
       // The broker numbers written records itself, whatever offsets the producer gave them (`LogValidator`).
       const offset = partition.baseOffset === null ? record.offset : writtenOffset(partition.baseOffset, recordsBefore + count);
-      const sequence = baseSequence < 0 ? null : (baseSequence + Number(record.offset) - firstOffset) % SEQUENCES;
+      const sequence = baseSequence < 0 ? null : (baseSequence + Number(record.offset) - firstOffset) % SEQUENCE_MODULUS;
       const skipReason = isAborted ? 'aborted' : skipReasonOf(record, partition);
 
       if (showRecords && !isShown && redactor === null) this.missing.internalRecords++;
@@ -242,6 +246,7 @@ function recordMembers(
   return { offset, timestamp: timestamp === -1 ? null : timestamp, sequence, skipReason, keyBytes, valueBytes };
 }
 
+/** The length of a record's key or value; null if the key or value is null. */
 function sizeAt(record: Decoded, entry: number): number | null {
   return auxAt(record, entry) < 0 ? null : contentBytes(record, entry);
 }

@@ -17,7 +17,7 @@ const NO_TREES_NOTE = '-f tree prints all fields of each exchange.';
 /** A record takes about ten lines of a tree. */
 const MAX_RECORDS = 5;
 
-/** An exchange of the list, which may get a tree. */
+/** An exchange in the terminal view's list of exchanges, which may also get a field tree. */
 export interface TreeCandidate {
   readonly decoded: DecodedExchange;
   readonly isRepeat: boolean;
@@ -25,7 +25,7 @@ export interface TreeCandidate {
 }
 
 export interface TreeChoice {
-  /** A tree is printed at once, since the list may not end for hours. */
+  /** The capture is live. Each tree is then printed at once, since the list may not end for hours. */
   readonly isLive: boolean;
   /** There are no trees, except for `--hex` and `--show-records`. */
   readonly omitsTrees: boolean;
@@ -37,8 +37,10 @@ interface Printers {
 }
 
 /**
- * The field trees of the terminal view. Each API gets one tree for each version and outcome, which is held back until the list ends. The
- * bytes of `--hex` and the contents of `--show-records` are only in the trees, so with these options each is printed at once.
+ * The field trees of the terminal view. That view lists the exchanges, and then prints one tree as an example for each API, version and
+ * outcome (`outcomeOf`). So the trees are held back in a buffer until the list ends.
+ *
+ * Only trees show the bytes of `--hex` and the contents of `--show-records`, so with these options a tree follows its exchange at once.
  */
 export class ExchangeTrees {
   readonly #out: ByteBuffer;
@@ -57,7 +59,7 @@ export class ExchangeTrees {
     this.#options = options;
     this.#toOutput = printersFor(out, options);
     this.#toHeld = printersFor(this.#held, { ...options, maxRecords: MAX_RECORDS });
-    // This limits the held trees to OUTPUT_SPILL_BYTES.
+    // The held trees are printed early when they reach OUTPUT_SPILL_BYTES, which limits their memory.
     this.#held.drain = () => this.#printHeld();
   }
 
@@ -78,7 +80,7 @@ export class ExchangeTrees {
       return;
     }
 
-    // If the buffer overflows within a tree, the rest of that tree must follow at once.
+    // If the buffer fills up in the middle of a tree, it is printed and cleared. The rest of that tree must then follow at once.
     const clearsBefore = this.#held.clears;
     this.#hold(decoded);
     this.#outcomesWithTree.add(outcomeOf(candidate));
@@ -91,7 +93,7 @@ export class ExchangeTrees {
     if (request !== null || response !== null) this.#omittedCount++;
   }
 
-  /** Prints the trees that were held back, and counts the others. */
+  /** Prints the trees that were held back, and a note about the exchanges that got no tree. */
   finish(): void {
     this.#printHeld();
     if (this.#omittedCount === 0) return;
@@ -126,13 +128,14 @@ export class ExchangeTrees {
     this.#takePrinter(this.#toHeld, decoded).messages(decoded, hidden);
   }
 
-  /** The note for the first tree whose configs are folded. Null for all other trees. */
+  /** Returns the note for the first tree whose configs are shortened to one line each. Null for all other trees. */
   #takeFoldingNote({ response, leftOut }: DecodedExchange): string | null {
     if (this.#hasNotedFolding || response === null || !hasManyConfigs(response, leftOut?.response)) return null;
     this.#hasNotedFolding = true;
     return FOLDED_CONFIGS_NOTE;
   }
 
+  /** Chooses the printer with field descriptions until an exchange of this API version has been printed with its response. */
   #takePrinter(printers: Printers, { exchange, response }: DecodedExchange): TreePrinter {
     const version = `${exchange.apiKey} ${exchange.apiVersion}`;
     if (this.#describedVersions.has(version)) return printers.withoutDescriptions;
@@ -146,10 +149,10 @@ function printersFor(out: ByteBuffer, given: TreeOptions): Printers {
   return { withDescriptions: new TreePrinter(out, options), withoutDescriptions: new TreePrinter(out, { ...options, about: false }) };
 }
 
-/** Equal for the exchanges that share a tree. */
+/** A key that is equal for exchanges with the same API, version and outcome. One tree stands for all exchanges with the same key. */
 function outcomeOf({ decoded, hasRecordFault }: TreeCandidate): string {
   const { exchange, status, reason, request, response, forwarded } = decoded;
-  // The list has each error of DescribeConfigs with its message, so all of them share a tree.
+  // The list already shows each DescribeConfigs error with its message, so one tree is enough for all error codes.
   const error = exchange.apiKey === DESCRIBE_CONFIGS ? firstErrorName(response) !== null : firstErrorName(response);
   const faults = [hasEncodingFault(request), hasEncodingFault(response), hasRecordFault];
   const inner = forwarded?.request ? [forwarded.apiKey, forwarded.apiVersion, firstErrorName(forwarded.response)] : [];

@@ -32,7 +32,7 @@ export class NdjsonPrinter implements DiagnosticSink {
     this.#showSecrets = options.showSecrets;
   }
 
-  /** The two bodies are written straight from their tapes, without building objects for `JSON.stringify`. */
+  /** Each body is written straight from its tape, the flat array of field positions, without building objects for `JSON.stringify`. */
   exchange(exchange: DecodedExchange): void {
     const out = this.#out;
     openObject(out, recordHead(exchange, this.#captures));
@@ -46,7 +46,7 @@ export class NdjsonPrinter implements DiagnosticSink {
     out.ascii('}\n');
   }
 
-  /** A single message that was given to `decode`. */
+  /** Prints a single message that was given to the `decode` command. */
   frame(frame: PastedFrame, context: MessageContext): void {
     openObject(this.#out, frameHead(frame));
     this.#out.ascii(',"body":');
@@ -75,7 +75,7 @@ export class NdjsonPrinter implements DiagnosticSink {
     out.ascii('}');
   }
 
-  /** `leftOut` has the tape entries that the filter has removed, which are the configs that it doesn't select. */
+  /** Writes a message body, or `null`. `leftOut` has the tape entries of the configs to omit, because the filter doesn't select them. */
   #body(decoded: Decoded | null, leftOut: ReadonlySet<number> | null, context: MessageContext | null): void {
     if (decoded === null) this.#out.ascii('null');
     else this.#bodies.write(decoded, secretEntries(decoded, this.#showSecrets), leftOut, context);

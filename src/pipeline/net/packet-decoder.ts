@@ -36,16 +36,18 @@ const LINKTYPE_ETHERNET = 1;
 const DNS_PORT = 53;
 
 export interface DnsSink {
-  /** Receives the payload of a UDP datagram from port 53, and its destination address. `message` and `at` are borrowed. */
+  /** Receives the payload and destination address of a UDP datagram from port 53. `message` and `at` are valid only during the call. */
   dnsResponse?(message: Uint8Array, host: string, at: PacketPosition): void;
 }
 
 /**
- * Finds the TCP segment in each packet and passes it to the sink, as one reused object whose bytes are borrowed. Packets without TCP are
- * skipped silently. Malformed packets, unsupported link types and datagrams that stay incomplete are reported.
+ * Finds the TCP segment in each packet and passes it to the sink. The segment object is reused, so it and its bytes are valid only during
+ * that call. Packets without TCP are skipped silently. Malformed packets, unsupported link types and datagrams that stay incomplete are
+ * reported.
  *
- * Each parser removes one header and returns the `Layer` that follows it: Ethernet → IPv4 → TCP for most packets, and Ethernet → IPv4 →
- * UDP → VXLAN → Ethernet → IPv4 → TCP in an overlay network. The values up to `Layer.segment` are not headers but results, which end that.
+ * Each parser removes one header and returns the `Layer` that follows it: Ethernet → IPv4 → TCP for most packets, and Ethernet → IPv4 → UDP
+ * → VXLAN → Ethernet → IPv4 → TCP in an overlay network. The `Layer` values up to `Layer.segment` are final results, not headers, so `layer
+ * > Layer.segment` means that another header remains to be parsed.
  */
 export class PacketDecoder {
   /** Receives ICMP "packet too big" messages. Network analysis sets it before the first packet. */
@@ -122,7 +124,7 @@ export class PacketDecoder {
     if (!this.#hasTcp) this.#others.reportAll();
   }
 
-  /** Call after {@link end} if no connection turned out to be Kafka. Reports the tunnels that we can't read, since they may hide it. */
+  /** Call after {@link end} if no connection turned out to be Kafka. Reports the unreadable tunnels, since they may carry Kafka traffic. */
   reportTunnels(): void {
     if (this.#hasTcp) this.#others.reportTunnels();
   }
@@ -144,7 +146,7 @@ export class PacketDecoder {
     return layer;
   }
 
-  /** Parses a packet again if it only claims to be Ethernet. Otherwise returns `result`, the outcome of parsing it as Ethernet. */
+  /** Parses a packet again if its link type is wrongly given as Ethernet. Otherwise returns `result`, the outcome of the first parse. */
   #parseAgainIfMislabelled(result: Layer): Layer {
     const segment = this.#segment;
     const layer = this.#mislabelled.layerOf(segment);
