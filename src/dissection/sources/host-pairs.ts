@@ -1,20 +1,20 @@
-// Evidence that a clock was set back, for captures whose connections are too short to go on across the step. Say the packets before the
-// step and those after it both show a client sending to a broker all the time from 150 s to 250 s. If they share no segment, those can't be
-// the same 100 seconds.
+// Collects evidence that a clock was set back, for captures in which no connection lasts across the step back in time. Say the packets
+// before the step and the packets after it both show one client sending to one broker without a pause from 150 s to 250 s. If the two sets
+// share no segment, they can't be recordings of the same 100 seconds, so the clock has shown those times twice.
 
 import { epochMillis } from '../../pipeline/capture/packet.ts';
 import type { Segment } from '../../pipeline/net/segment.ts';
 import { HASH_FACTOR } from './shared-segments.ts';
 
-/** Only the first pairs are followed. A capture with many more also has connections that last. */
+/** Only this many pairs of hosts are tracked. A capture with many more is likely to have a connection that lasts across the step. */
 const MAX_PAIRS = 16;
 /**
- * An overlap must be this many times as long as the longest pause. This rules out rotated files that were concatenated as 1, 3, 2. The
- * period of files 1 and 3 overlaps with that of file 2, but only during its own pause between the two files.
+ * Two periods of activity must overlap for more than this many times their longest pause. This rules out rotated files that were
+ * concatenated as 1, 3, 2. The period of files 1 and 3 contains that of file 2, but only within the pause between files 1 and 3.
  */
 const MIN_OVERLAP_IN_PAUSES = 3;
 
-/** Times are milliseconds since 1970. */
+/** When one host sent data to another. `first` and `last` are milliseconds since 1970, and `longestPause` is in milliseconds. */
 interface Activity {
   readonly first: number;
   last: number;
@@ -33,7 +33,7 @@ export class HostPairs {
     this.#extend(hash, millis, millis, 0);
   }
 
-  /** Adds those of a later period. */
+  /** Adds the activity of a later period. */
   include(later: HostPairs): void {
     for (const [hash, { first, last, longestPause }] of later.#activities) this.#extend(hash, first, last, longestPause);
   }

@@ -6,8 +6,8 @@ import type { Exchange, Frame } from '../../pipeline/kafka/exchange.ts';
  * Keeps the numbers of exchanges the same if the captures are read twice.
  *
  * The first pass (reading) of a large file or a pipe prints before it is known whether the packets are stored in order. If they aren't, a
- * second pass reads them in the right order. An exchange then keeps the number that the first pass gave it, and the others get the
- * following ones. `show N` reads in the same way, and so finds the exchange that was printed with that number.
+ * second pass reads them in the right order. An exchange keeps the number that the first pass gave it, and new exchanges get the next free
+ * numbers. The command `show N` reads in the same way, and so finds the exchange that was printed with that number.
  *
  * Say the first pass over `cat 2.pcap 1.pcap` has printed the 4 exchanges of file 2 as #1 to #4. The second pass begins with the 5
  * exchanges of file 1, and prints them as #5 to #9. It then meets #1 to #4, and leaves them out.
@@ -15,7 +15,7 @@ import type { Exchange, Frame } from '../../pipeline/kafka/exchange.ts';
 export class NumberedExchanges {
   /** How many exchanges the first pass has printed. */
   printedCount = 0;
-  /** Called once, when the second pass is about to print an exchange that belongs before one of those. */
+  /** Called once, when the second pass is about to print an exchange that belongs before an exchange that the first pass printed. */
   onOutOfOrder = () => {};
   readonly #onFull: () => void;
   /** True in the first pass, until it is known whether a second one follows. */
@@ -23,18 +23,18 @@ export class NumberedExchanges {
   readonly #numbered = new ExchangeList();
   /** The config writes, such as AlterConfigs, that the first pass gave the printer. They are shown between the exchanges, unnumbered. */
   readonly #writes = new ExchangeList();
-  /** By the number of the exchange, less one. */
+  /** Whether the first pass printed each exchange, which a filter may prevent. The index is the exchange's number minus 1. */
   readonly #isPrinted: boolean[] = [];
   /** How many of the printed exchanges the second pass has yet to meet. */
   #unmetCount = 0;
   #count = 0;
 
-  /** `onFull` is called at {@link MAX_PROVISIONAL_EXCHANGES}. */
+  /** `onFull` is called when {@link MAX_PROVISIONAL_EXCHANGES} exchanges or config writes have been remembered. */
   constructor(onFull: () => void) {
     this.#onFull = onFull;
   }
 
-  /** Gives an exchange its number, so call it once for each in a pass. */
+  /** Gives an exchange its number. Call it exactly once for each exchange in a pass. */
   numberOf(exchange: Exchange): number {
     if (!this.#isRemembering) return this.#numbered.take(exchange) ?? ++this.#count;
 
@@ -43,7 +43,7 @@ export class NumberedExchanges {
     return ++this.#count;
   }
 
-  /** Returns whether to print the exchange with this number, and records that the pass has reached it. Call it once for each. */
+  /** Returns whether to print an exchange, which is false if the first pass has printed it. Call it at most once for each in a pass. */
   claimPrinting(number: number): boolean {
     if (this.#isRemembering) {
       this.#isPrinted[number - 1] = true;
@@ -70,7 +70,9 @@ export class NumberedExchanges {
     return true;
   }
 
-  /** Whether an exchange with a lower number was the same on the wire. Call it with rising numbers. */
+  /**
+   * Whether an exchange with a lower number has the same client, TCP sequence number and correlation id. `number` must rise with each call.
+   */
   isRepeat(exchange: Exchange, number: number): boolean {
     return this.#numbered.hasBefore(number, exchange);
   }
@@ -83,7 +85,7 @@ export class NumberedExchanges {
     this.#writes.clear();
   }
 
-  /** No second pass follows. */
+  /** Frees what was remembered, once it is certain that no second pass follows. */
   stopRemembering(): void {
     this.#isRemembering = false;
     this.#numbered.clear();
@@ -105,8 +107,8 @@ export class NumberedExchanges {
 
 /**
  * Identifies exchanges by client, TCP sequence number and correlation id. Packet numbers won't do, since another pass may use another
- * host's copy of the packets. The three are joined into a string key only once an exchange is looked up. That never happens for an ordinary
- * file, which so costs no allocation for each exchange.
+ * host's copy of the packets. The three values are joined into a string key only when an exchange is looked up. That never happens for an
+ * ordinary file, so no string is allocated for its exchanges.
  */
 class ExchangeList {
   readonly #clients: string[] = [];
@@ -129,7 +131,7 @@ class ExchangeList {
     return this.#keys.has(keyOf(exchange, exchange.request));
   }
 
-  /** Prepares {@link take}. */
+  /** Moves the exchanges into the map in which {@link take} looks them up. */
   index(): void {
     const numbers = this.#clients.map((_, index) => index + 1);
     const numbersByKey = groupBy(numbers, (number) => this.#keyAt(number));
@@ -137,7 +139,7 @@ class ExchangeList {
     this.#numbersByKey = numbersByKey;
   }
 
-  /** Removes an exchange, and returns its number; null if the list doesn't have it. The list may have it without its request. */
+  /** Removes an exchange, and returns its number, or null. The response is a key too, since the first pass may have lacked the request. */
   take(exchange: Exchange): number | null {
     const numbersByKey = this.#numbersByKey;
     if (numbersByKey === null) return null;

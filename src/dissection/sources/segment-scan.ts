@@ -28,7 +28,7 @@ const SENDER_BITS = 12;
 /** Packets of a file, from a file header or a step back in time to the next one. */
 export interface PacketRange {
   readonly id: number;
-  /** See `Packet.part`. */
+  /** Identifies the file that holds the range, among the concatenated files and archive members of the capture. */
   readonly part: Packet['part'];
   readonly firstNumber: number;
   /** The range before it in the same capture, or in the same member of an archive. */
@@ -36,8 +36,8 @@ export interface PacketRange {
   /** A connection goes on with exactly the sequence number that it had reached in the previous range. */
   continuesPrevious: boolean;
   /**
-   * For each other range, how many senders (directions of connections) go on here with the sequence number that they had reached there, but
-   * with an earlier time.
+   * For each other range, how many senders (directions of connections) continue in this range at the sequence number that they had reached
+   * in the other range, but with an earlier timestamp. That is evidence of a clock that was set back.
    */
   readonly reversedSenders: Map<PacketRange, number>;
   readonly hostPairs: HostPairs;
@@ -80,12 +80,12 @@ export class ScannedCapture {
   readonly interfaceRanges: InterfaceRange[] = [];
   /** TCP shows that some packets belong before earlier ones (`packet-order.ts`). */
   isUnsorted = false;
-  /** It has more than {@link MAX_PACKET_RANGES} interface ranges. The further packets count as those of the last one. */
+  /** The capture has more than {@link MAX_PACKET_RANGES} interface ranges. All further packets are added to the last range. */
   isTooFragmented = false;
   readonly #files = new Map<string, StoredFile>();
   /**
-   * Each reading of the capture has its own arrays for `Packet.part`, so parts are found by the array's text. The second map saves making
-   * that text for each packet.
+   * `Packet.part` is an array, and each reading of the capture creates its own arrays. So parts are looked up by the array's elements,
+   * joined into a string. `#parts` caches the result for each array, to avoid building that string for each packet.
    */
   readonly #partsByName = new Map<string, FilePart>();
   readonly #parts = new WeakMap<Packet['part'], FilePart>();
@@ -100,7 +100,7 @@ export class ScannedCapture {
     return interfaceRange;
   }
 
-  /** The interface range of a packet in a later pass; undefined if the file has changed. */
+  /** Finds the interface range of a packet that a later pass reads; undefined if the file has changed since the scan. */
   interfaceRangeOf({ part, number, interfaceId }: Packet): InterfaceRange | undefined {
     const { ranges } = this.#partOf(part);
     const begunCount = countWhile(ranges, ({ firstNumber }) => firstNumber <= number);
@@ -140,18 +140,18 @@ export class ScannedCapture {
   }
 }
 
-/** Reads the captures one after the other, as if they were concatenated. */
+/** Makes the segment scan. The captures are read one after the other, as if they were concatenated. */
 export async function scanSegments(inputs: readonly Input[], isStopped: () => boolean): Promise<SegmentScan> {
   const captures = inputs.map(() => new ScannedCapture());
   const shared = new SharedSegments<InterfaceRange>();
   const senders = new Senders();
-  // That of the packet which is being decoded.
+  // The interface range of the packet that is being decoded.
   let interfaceRange: InterfaceRange;
   let ids = 0;
   const newId = () => ids++;
 
   const segment = (found: Segment) => {
-    // Bare ACKs and keep-alive probes repeat their numbers.
+    // Bare ACKs and keep-alive probes (at most 1 byte) repeat their sequence numbers, so they can't be told apart.
     if (found.payloadLength <= 1) return;
 
     senders.add(found, interfaceRange.range);
@@ -176,7 +176,9 @@ export async function scanSegments(inputs: readonly Input[], isStopped: () => bo
   return { captures, comparisons: shared.comparisons };
 }
 
-/** A capture that can't be opened has no packets. The main pass reports it. */
+/**
+ * Calls `onPacket` for each packet. A capture that can't be opened is skipped silently, since the pass that dissects it reports the error.
+ */
 async function readPackets(input: Input, options: OpenOptions, isStopped: () => boolean, onPacket: (packet: Packet) => void) {
   const reader = await openCapture(input, options).catch((error: unknown) => {
     if (!(error instanceof CaptureError)) throw error;
@@ -196,7 +198,7 @@ async function readPackets(input: Input, options: OpenOptions, isStopped: () => 
 
 /**
  * Follows senders (one direction of a connection each) from one range into another. A sender replaces any other with the same slot in the
- * table, which keeps the memory fixed. The rest are enough, since a step in time affects all connections.
+ * table, which keeps the memory fixed. Losing some senders does no harm, since a step in time affects all connections.
  */
 class Senders {
   readonly #hashes = new Int32Array(1 << SENDER_BITS);

@@ -16,16 +16,16 @@ import type { Segment } from '../../pipeline/net/segment.ts';
 /** Fewer shared segments may be equal by chance, or all have travelled in one direction. */
 const MIN_SHARED_SEGMENTS = 4;
 /**
- * Segments with equal sequence numbers but other data are other traffic, as from a generator. Up to this share of them is put down to
- * damage on the way.
+ * Segments with equal sequence numbers but different data are different traffic, as from a traffic generator. Up to this fraction of the
+ * shared segments may differ, since data can be damaged on the way.
  */
 const MAX_DIFFERING_SHARE = 1 / 8;
-/** A segment is compared with this many earlier recordings of it. */
+/** A segment is compared with at most this many earlier recordings of it. */
 const MAX_SIGHTINGS = 8;
 const COMPARED_PAYLOAD_BYTES = 256;
 /**
- * A clock is shifted by this much less than it is ahead, so that its copy of a packet stays later than the other one. It is the resolution
- * of a classic pcap file.
+ * A clock's shift is this much smaller than its lead, so that its copy of a packet stays later than the other clock's copy. This is the
+ * resolution of a classic pcap file.
  */
 export const MARGIN_NANOS = 1000;
 /** 2^32 divided by the golden ratio (Knuth's multiplicative hash). */
@@ -35,17 +35,20 @@ interface Numbered {
   readonly id: number;
 }
 
-/** How much later the second of a pair recorded the segments that both have. The first has the lower id. */
+/**
+ * Compares the timestamps of the segments that two items both recorded. An item is anything that holds packets, such as a range of a file
+ * or a capture point. The first item of the pair has the lower id.
+ */
 export class Comparison<Item extends Numbered> {
   readonly pair: readonly [Item, Item];
   /** The smallest and the largest "time at the second − time at the first". */
   minDifferenceNanos = Number.POSITIVE_INFINITY;
   maxDifferenceNanos = Number.NEGATIVE_INFINITY;
-  /** Over all brackets of the offset. They are infinite until a connection has a shared segment in each direction. */
+  /** The tightest bounds of the offset, over all brackets. They are infinite until a connection has a shared segment in each direction. */
   lowestUpperBoundNanos = Number.POSITIVE_INFINITY;
   highestLowerBoundNanos = Number.NEGATIVE_INFINITY;
   segments = 0;
-  /** How many of the segments have other data in each. */
+  /** How many of the shared segments have different data in the two recordings. */
   differing = 0;
 
   constructor(first: Item, second: Item) {
@@ -62,21 +65,21 @@ export class Comparison<Item extends Numbered> {
     return this.highestLowerBoundNanos - this.lowestUpperBoundNanos;
   }
 
-  /** By how much the second recorded every segment later; negative if it recorded all earlier, and 0 if each had some first. */
+  /** How much later the second item recorded every segment, less the margin. Negative if it recorded all earlier; 0 if the order varies. */
   get leadNanos(): number {
     return Math.max(0, this.minDifferenceNanos - MARGIN_NANOS) + Math.min(0, this.maxDifferenceNanos + MARGIN_NANOS);
   }
 
-  /** Whether one recorded both directions of a connection later by at least that much. No delay on the way can explain that. */
+  /** Whether one item recorded both directions of a connection at least `nanos` later than the other. Travel time can't explain that. */
   provesOffset(nanos: number): boolean {
     const hasBothDirections = Number.isFinite(this.lowestUpperBoundNanos);
     return this.isReliable && hasBothDirections && Math.abs(this.leadNanos) >= nanos;
   }
 
-  /** The comparison after the times of the pair were lowered, by that much more for the second. */
+  /** Returns the comparison that results if the second item's times are lowered by `nanos` more than the first item's. */
   shiftedBy(nanos: number): Comparison<Item> {
     const shifted = new Comparison(...this.pair);
-    shifted.include(this, false);
+    shifted.include(this, /* isReversed */ false);
     shifted.minDifferenceNanos -= nanos;
     shifted.maxDifferenceNanos -= nanos;
     shifted.lowestUpperBoundNanos -= nanos;
@@ -84,7 +87,7 @@ export class Comparison<Item extends Numbered> {
     return shifted;
   }
 
-  /** `isReversed`: the other comparison has its pair in the opposite order. */
+  /** Adds the segments of another comparison. `isReversed` says that its pair is in the opposite order. */
   include(other: Comparison<Numbered>, isReversed: boolean): void {
     this.minDifferenceNanos = Math.min(this.minDifferenceNanos, isReversed ? -other.maxDifferenceNanos : other.minDifferenceNanos);
     this.maxDifferenceNanos = Math.max(this.maxDifferenceNanos, isReversed ? -other.minDifferenceNanos : other.maxDifferenceNanos);
@@ -148,7 +151,9 @@ export class SharedSegments<Item extends Numbered> {
     return [...this.#comparisons.values()];
   }
 
-  /** `item` is what recorded the segment, which must have data. */
+  /**
+   * Compares a segment with its earlier recordings, if it belongs to the sample. `item` recorded the segment, which must have a payload.
+   */
   add(segment: Segment, item: Item): void {
     const { seq, ack, sourcePort, destinationPort, packet } = segment;
     const rank = Math.clz32(Math.imul(seq, HASH_FACTOR));

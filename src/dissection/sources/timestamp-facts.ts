@@ -6,9 +6,9 @@ import { nanosBetween, type Packet, type PacketTime } from '../../pipeline/captu
 import { MIN_MISPLACED_MILLIS, MIN_STEP_MILLIS } from '../../pipeline/net/packet-order.ts';
 
 /**
- * A rotated file begins right after the one before it. So may another host's file, by chance, if that host's clock is ahead by the file's
- * length. To make that unlikely, the gap must also be small against that length: at most 0.3 s after a file of 30 s, and 1 s after one of
- * 100 s or more.
+ * The largest gap between two files that count as rotated, in nanoseconds and as a fraction of the first file's duration. Another host's
+ * file may also begin right after a file by chance, if that host's clock is ahead by the file's duration. The fraction makes that unlikely:
+ * the gap may be 0.3 s after a file of 30 s, and 1 s after a file of 100 s or more.
  */
 const MAX_ROTATION_GAP = { nanos: 1e9, share: 0.01 };
 
@@ -46,13 +46,13 @@ export class TimeSteps {
   }
 }
 
-/** Follows the packets of one capture, or of several that are merged. */
+/** Collects the signs of several sources from the packets of one capture, or of several that are merged. */
 export class TimestampFacts {
   /** The time goes back, or there is a second interface, or a file that is no rotation of the one before it. */
   isIrregular = false;
   /** There are packets of several files or interfaces. */
   hasSeveralParts = false;
-  /** Which packets of the capture a timestamp scan has seen. A `sample` includes the last one. */
+  /** Which packets of the capture a timestamp scan has seen. A `sample` includes the capture's last packet. */
   coverage: 'beginning' | 'sample' | 'all' = 'beginning';
   /** The time of the first packet; null before it. */
   first: PacketTime | null = null;

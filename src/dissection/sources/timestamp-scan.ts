@@ -20,15 +20,15 @@ import { Step } from '../../pipeline/capture/packet.ts';
 import type { CaptureReader } from '../../pipeline/capture/record-reader.ts';
 import { TimestampFacts } from './timestamp-facts.ts';
 
-/** A misplaced part is found if it is longer than the distance between two samples. Rotated files are rarely smaller than this. */
+/** A misplaced file is found if it is longer than the distance between two samples. Rotated files are rarely smaller than this. */
 const MAX_SAMPLE_DISTANCE_BYTES = 32 << 20;
 const MIN_SAMPLE_DISTANCE_BYTES = 1 << 19;
 const USUAL_SAMPLES = 16;
-/** Captures rarely shrink by more when they are compressed. */
-const MAX_USUAL_RATIO = 16;
+/** Compression rarely shrinks a capture by more than this factor. */
+const MAX_USUAL_COMPRESSION_RATIO = 16;
 /**
- * The last sample has all packets of this many bytes at the end. If tcpdump's ring of rotated files has wrapped around, the time may go
- * back there, however small the files are.
+ * The last sample includes all packets in this many bytes at the end of the file. If tcpdump's ring of rotated files (`-W`) has wrapped
+ * around, the time may go back there, however small the files are.
  */
 const LAST_SAMPLE_BYTES = MAX_SEARCHED_RECORD_BYTES;
 
@@ -39,12 +39,12 @@ interface ScanOptions {
   readonly isStopped: () => boolean;
 }
 
-/** Looks at an input that can be opened again. */
+/** Scans the timestamps of one input. The input must be one that can be opened again, since the scan consumes it. */
 export async function scanTimestamps(input: Input, { inputCount, isThorough, isStopped }: ScanOptions): Promise<TimestampFacts> {
   const facts = new TimestampFacts();
   const maxBytes = MAX_TIMESTAMP_SCAN_BYTES / inputCount;
   const fileBytes = input.bytes ?? 0;
-  const mayBeTooLarge = !isThorough && fileBytes * MAX_USUAL_RATIO > maxBytes;
+  const mayBeTooLarge = !isThorough && fileBytes * MAX_USUAL_COMPRESSION_RATIO > maxBytes;
   let reader: CaptureReader;
   try {
     reader = await openCapture(input, {
@@ -110,6 +110,7 @@ function expectedBytes({ packet, bytesRead, inputBytesRead, inputBytes = inputBy
   return isInArchive ? bytesRead : bytesRead * Math.max(1, inputBytes / inputBytesRead);
 }
 
+/** Reads one packet at each of evenly spaced offsets, and then the end of the file. Does nothing if the reader can't seek. */
 async function readSamples(reader: CaptureReader, facts: TimestampFacts, isStopped: () => boolean): Promise<void> {
   const { skipTo, inputBytes } = reader;
   if (skipTo === undefined || inputBytes === undefined) return;
