@@ -19,7 +19,7 @@ for (const [text, bytes] of sizes) {
   test(`${text} is ${bytes} bytes`, (t) => t.is(parseByteSize('--max-frame', text), bytes));
 }
 
-for (const text of ['', '0', '-1', '2g', '2147483648', '1e6', 'MiB', '12 parsecs', '0x10', '1 000']) {
+for (const text of ['', '0', '-1', '2g', '2147483648', '1e6', 'MiB', '12 parsecs', '1constructor', '0x10', '1 000']) {
   test(`"${text}" is no size`, (t) => {
     const error = t.throws(() => parseByteSize('--max-frame', text), { instanceOf: UsageError });
     t.true(error.message.startsWith('--max-frame takes '), error.message);
