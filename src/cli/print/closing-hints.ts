@@ -59,8 +59,8 @@ export async function printClosingHints(list: ListFacts, parsed: PrintArguments,
   if (streams.terminal === null && parsed.format !== 'table') {
     // `show` is worth a line on stderr only if `--api` selects other APIs than the default, because `show` must repeat that `--api` to
     // number the exchanges in the same way.
-    const hints = [keyHint(list, parsed, run), apiWords(parsed.api).length > 0 ? showHint(list, parsed, run) : null];
-    for (const { purpose, command } of hints.filter((hint) => hint !== null).map(stepOf)) run.note([`${purpose}: ${unwrapped(command)}`]);
+    const hint = apiWords(parsed.api).length > 0 ? showHint(list, parsed, run) : null;
+    if (hint !== null) run.note([`${hint.purpose}: ${unwrapped(stepOf(hint).command)}`]);
     return;
   }
 
