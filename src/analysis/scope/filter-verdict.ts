@@ -9,7 +9,7 @@ import type { Scope } from './scope.ts';
  * Whether a finding matches the filter, or one of its options. It is `undecided` if the finding names nothing of that kind: for example, a
  * finding about a stopped broker names no client id.
  */
-type Verdict = 'match' | 'mismatch' | 'undecided';
+type FilterVerdict = 'match' | 'mismatch' | 'undecided';
 
 /**
  * How each option selects findings:
@@ -27,21 +27,21 @@ const OPTION_ROLES: Record<keyof FilterOptions, 'compared' | 'per-exchange' | 't
 };
 const PER_EXCHANGE_OPTIONS = FILTER_NAMES.filter((name) => OPTION_ROLES[name] === 'per-exchange');
 
-export function filterVerdict(finding: Finding, names: ComparedNames, scope: Scope, filter: Filter): Verdict {
+export function filterVerdict(finding: Finding, names: ComparedNames, scope: Scope, filter: Filter): FilterVerdict {
   const verdicts = [...resourceVerdicts(names, scope, filter), ...exchangeVerdicts(finding, names, scope, filter)];
   if (verdicts.includes('mismatch')) return 'mismatch';
   return verdicts.includes('undecided') ? 'undecided' : 'match';
 }
 
 /** Any name that is `related` to a finding can match an option. Only a `stated` name, which the finding is about, can mismatch. */
-function verdict(hasMatch: boolean, statesNameOfThisKind: boolean): Verdict {
+function verdict(hasMatch: boolean, statesNameOfThisKind: boolean): FilterVerdict {
   if (hasMatch) return 'match';
   return statesNameOfThisKind ? 'mismatch' : 'undecided';
 }
 
 /** The verdicts for `--topic`, `--group` and `--resource` together, and for `--key`. */
-function resourceVerdicts({ stated, related }: ComparedNames, scope: Scope, filter: Filter): Verdict[] {
-  const verdicts: Verdict[] = [];
+function resourceVerdicts({ stated, related }: ComparedNames, scope: Scope, filter: Filter): FilterVerdict[] {
+  const verdicts: FilterVerdict[] = [];
   if (scope.hasResourceOptions) {
     const hasMatch = related.allResources().some((resource) => scope.selectsResource(resource));
     const statesNameOfThisKind = stated.allResources().some(({ type }) => filter.asksFor(type));
@@ -60,13 +60,13 @@ function exchangeVerdicts(
   { stated, related, inExchanges }: ComparedNames,
   scope: Scope,
   filter: Filter,
-): Verdict[] {
+): FilterVerdict[] {
   // If the finding's first packet, or the packet that proves it, is in an exchange that passed all options, names need no comparison.
   const isInMatchingExchange = [first, proof].some((packet) => packet && scope.selectsPacket(packet));
   if (isInMatchingExchange) return ['match'];
 
   const { head, error, options } = filter;
-  const verdicts: Verdict[] = [];
+  const verdicts: FilterVerdict[] = [];
   if (head.clientId) {
     const hasMatch = some(related.clientIds, head.clientId);
     verdicts.push(verdict(hasMatch, stated.clientIds.size > 0));

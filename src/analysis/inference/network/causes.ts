@@ -22,17 +22,17 @@ export const SIGNS = { ...STALL_SIGNS, ...LOSS_SIGNS, ...NAGLE_SIGNS, ...WINDOW_
 
 export type SignName = keyof typeof SIGNS;
 
-export interface Verdict {
+export interface NetworkVerdict {
   readonly signs: readonly SignName[];
   /** Empty if no sign supports a cause, or if all supported causes are ruled out. */
   readonly causes: readonly NetworkCause[];
 }
 
-export function judgeStalls(stalls: StallCase): Verdict {
+export function judgeStalls(stalls: StallCase): NetworkVerdict {
   return verdictOf(presentSigns(STALL_SIGNS, stalls));
 }
 
-export function judgeEpisode(episode: Episode, path: NetworkPath): Verdict {
+export function judgeEpisode(episode: Episode, path: NetworkPath): NetworkVerdict {
   switch (episode.kind) {
     case 'loss':
       return verdictOf(presentSigns(LOSS_SIGNS, { ...lossCountsOf(episode), path }));
@@ -48,7 +48,7 @@ function presentSigns<Name extends SignName, Evidence>(signs: Record<Name, Sign<
 }
 
 /** The causes that one of the signs supports and none rules out. */
-export function verdictOf(names: readonly SignName[]): Verdict {
+export function verdictOf(names: readonly SignName[]): NetworkVerdict {
   const signs = names.map((name): Omit<Sign<unknown>, 'isPresent'> => SIGNS[name]);
   const isSupported = (cause: NetworkCause) => signs.some(({ supports }) => supports?.includes(cause));
   const isRuledOut = (cause: NetworkCause) => signs.some(({ rulesOut }) => rulesOut?.includes(cause));

@@ -11,7 +11,7 @@ export const RETAINED_BATCHES = 5;
  * A "run" is a series of batches with consecutive sequence numbers that a partition accepted from an idempotent producer. For example,
  * batches with the sequence numbers 0-9 and 10-14 form a run with `firstSequence` 0 and `nextSequence` 15.
  */
-interface Run {
+interface SequenceRun {
   /**
    * A capture at a proxy shows each batch twice: from the producer, and from the proxy. The second is no retry, so each has its own runs.
    */
@@ -26,7 +26,7 @@ interface Run {
   /** The base sequences of the latest batches, the newest first. Unused slots hold -1. */
   readonly recentSequences: number[];
   /** The runs of a producer and partition form a linked list, the newest first. */
-  previous: Run | undefined;
+  previous: SequenceRun | undefined;
 }
 
 /** How many runs are kept for each producer and partition. A late response, a lost packet or a new producer epoch begins a new run. */
@@ -38,7 +38,7 @@ const KEPT_RUNS = 8;
  */
 export class Retries<Attempt> {
   /** The newest run, by topic, partition and producer id. */
-  readonly #runs = new Recent<string, Run>();
+  readonly #runs = new Recent<string, SequenceRun>();
   readonly #failedAttempts = new Recent<string, Attempt>();
 
   /** Returns whether an idempotent batch is a copy of one that was already accepted. Otherwise remembers the batch, if `isAccepted`. */
@@ -83,7 +83,7 @@ export class Retries<Attempt> {
  * Finds the run that already has the sequence number of a batch. To bound memory, a search that gets as far as run number {@link KEPT_RUNS}
  * drops all older runs.
  */
-function findRunAndTrimList(event: Produced, newestRun: Run | undefined): Run | undefined {
+function findRunAndTrimList(event: Produced, newestRun: SequenceRun | undefined): SequenceRun | undefined {
   const { baseSequence } = event.batches;
   let depth = 1;
   for (let run = newestRun; run !== undefined; run = run.previous) {
@@ -94,12 +94,12 @@ function findRunAndTrimList(event: Produced, newestRun: Run | undefined): Run | 
   return undefined;
 }
 
-function isOfSameSender({ request, batches }: Produced, run: Run): boolean {
+function isOfSameSender({ request, batches }: Produced, run: SequenceRun): boolean {
   return run.client === request.client && run.epoch === batches.producerEpoch;
 }
 
 /** Whether an accepted batch is one that the run has already, and not a new one that reuses a sequence number. */
-function isAcceptedAgain({ request, batches, baseOffset }: Produced, run: Run): boolean {
+function isAcceptedAgain({ request, batches, baseOffset }: Produced, run: SequenceRun): boolean {
   // A broker answers a duplicate with the offset of the first copy.
   const isNewlyWritten = baseOffset > run.lastBaseOffset;
   if (isNewlyWritten) return false;
@@ -111,10 +111,10 @@ function isAcceptedAgain({ request, batches, baseOffset }: Produced, run: Run): 
 }
 
 /** Adds an accepted batch to the run that it continues, or to a new one. Returns the run that is then the newest. */
-function addToRuns(event: Produced, newestRun: Run | undefined): Run {
+function addToRuns(event: Produced, newestRun: SequenceRun | undefined): SequenceRun {
   if (newestRun === undefined) return beginRun(event);
 
-  for (let run: Run | undefined = newestRun; run !== undefined; run = run.previous) {
+  for (let run: SequenceRun | undefined = newestRun; run !== undefined; run = run.previous) {
     if (isOfSameSender(event, run) && run.nextSequence === event.batches.baseSequence) {
       extendRun(run, event);
       return newestRun;
@@ -123,7 +123,7 @@ function addToRuns(event: Produced, newestRun: Run | undefined): Run {
   return beginRun(event, newestRun);
 }
 
-function beginRun({ request, batches, baseOffset }: Produced, previous?: Run): Run {
+function beginRun({ request, batches, baseOffset }: Produced, previous?: SequenceRun): SequenceRun {
   const recentSequences: number[] = Array(RETAINED_BATCHES).fill(-1);
   recentSequences[0] = batches.baseSequence;
   return {
@@ -138,7 +138,7 @@ function beginRun({ request, batches, baseOffset }: Produced, previous?: Run): R
   };
 }
 
-function extendRun(run: Run, { request, batches, baseOffset }: Produced): void {
+function extendRun(run: SequenceRun, { request, batches, baseOffset }: Produced): void {
   run.nextSequence = batches.baseSequence + batches.records;
   run.lastBaseOffset = baseOffset;
   run.lastSentSeconds = secondsOf(request.sentAt);

@@ -5,7 +5,7 @@ import { MIN_STALL_SECONDS } from '../../../model/consumers/group-offset.ts';
 import type { Member } from '../../../model/groups/members.ts';
 import type { Model } from '../../../model/model.ts';
 import { absenceOf } from '../../groups/presence.ts';
-import { type Run, runOf } from '../../groups/runs.ts';
+import { type GroupRun, runOf } from '../../groups/runs.ts';
 import { RESTART_SECONDS } from '../consumers.ts';
 import { frameworkOf } from '../frameworks.ts';
 import { historyOf } from '../group-partitions.ts';
@@ -26,7 +26,7 @@ export function downtimeIn(model: Model, wait: Wait, consumer: Consumer): Period
   if (!firstRun || firstRun.to >= wait.to || !isService(model, history, member, firstRun)) return null;
 
   const downtimes: Period[] = [];
-  for (let run: Run | null = firstRun; run !== null && run.to < wait.to; run = run.next) {
+  for (let run: GroupRun | null = firstRun; run !== null && run.to < wait.to; run = run.next) {
     const downtime = { from: Math.max(run.to, wait.from), to: Math.min(run.next?.from ?? wait.to, wait.to) };
     const isOngoing = downtime.to === wait.to && hasExited(model, wait, consumer);
     // A member that did not join in the capture was there all the time.
@@ -41,7 +41,7 @@ export function outlastsRestart(downtime: Period | null): boolean {
 }
 
 /** A consumer that was seen only briefly may be a script that exits without closing its consumer. */
-function isService(model: Model, offset: CommittedOffset, member: Member, run: Run): boolean {
+function isService(model: Model, offset: CommittedOffset, member: Member, run: GroupRun): boolean {
   if (frameworkOf(member.lastRequest.client) !== null) return true;
   if (lengthOf(run) < RESTART_SECONDS || offset.pauses.some((pause) => isBetweenRuns(model, offset, pause))) return false;
   return kindOfConsumer(model, offset, { member, lastCommit: offset.lastCommit }) === 'service';
