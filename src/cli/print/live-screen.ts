@@ -78,7 +78,7 @@ export class LiveScreen implements LiveDisplay {
   }
 
   #isRedrawDue({ packets }: SummaryRecord): boolean {
-    // Until packets come through a pipe, sudo or ssh may be asking for a password on this terminal.
+    // In `sudo tcpdump … | kafka-dissect`, sudo may be asking for a password on this terminal until the first packet comes.
     if (this.#isPiped && packets === 0) return false;
     return performance.now() >= this.#nextRedrawAt;
   }

@@ -1,6 +1,7 @@
 // A capture at a proxy or NAT has each exchange on two connections, called legs: the original on the client's side (front), and its copy on
 // the broker's (back). An exchange that has ended is queued until it is known whether it is a copy, and then emitted to the sink.
 // It is emitted in two parts: its call (the headers of the request and the response), and its frames (the bytes of both messages).
+// The frames are of the type `Exchange`, and a `LegExchange` is this stage's state of an exchange. `join-stage.ts` has an overview.
 
 import { MAX_HELD_COPY_BYTES } from '../../limits.ts';
 import { assignPosition, isLater, nanosBetween, noPosition, type PacketPosition } from '../../pipeline/capture/packet.ts';
@@ -32,7 +33,7 @@ export interface QueueSink extends Required<ExchangeSink> {
  * exchange 5 waits for its original, exchange 6 waits behind it, even if the original of exchange 6 is known.
  */
 export class LegQueues {
-  /** Capture time in nanoseconds. It never decreases, even if the timestamps go back. It was last advanced at `#checkedAt`. */
+  /** The nanoseconds of capture time that have passed up to the packet `#checkedAt`. It never decreases, even if timestamps go back. */
   now = 0;
   readonly #checkedAt = noPosition();
   readonly #sink: QueueSink;
@@ -59,6 +60,7 @@ export class LegQueues {
   add(exchange: LegExchange): void {
     const { leg } = exchange;
     if (exchange.response !== null && exchange.request !== null && leg.backs.length > 0) leg.lastAnswered = exchange.first;
+    // A request that the broker closed on, while the proxy's client still waits, is a failure of its own and must not be hidden as a copy.
     if (exchange.originals.length > 0) exchange.originals = exchange.originals.filter((each) => !isRejectedByBroker(exchange, each));
 
     leg.queue.push(exchange);
@@ -91,7 +93,7 @@ export class LegQueues {
     this.#release(leg);
   }
 
-  /** Holds a leg's exchanges while the next TCP segment may reveal the same connection before NAT. Only one leg is paused at a time. */
+  /** Holds a leg's exchanges while the next TCP segment may show the connection with its untranslated addresses. One leg at a time. */
   pause(leg: Leg): void {
     this.resume();
     this.#paused = leg;
@@ -126,7 +128,7 @@ export class LegQueues {
     }
   }
 
-  /** Emits a leg's queued exchanges until one has to wait. Then does the same for the legs of their originals, which may have waited. */
+  /** Emits a leg's queued exchanges until one has to wait. Then does the same for their originals, which may have waited for them. */
   #release(leg: Leg, mayWait = true): void {
     if (leg === this.#paused) return;
 
@@ -150,6 +152,7 @@ export class LegQueues {
   #tryToDecide(exchange: LegExchange, output: LegOutput, mayWait: boolean): boolean {
     if (mayWait && isIncomplete(output) && awaitsCompletion(exchange, this.now)) return false;
 
+    // Only a postponed exchange can still be marked as a copy. The analysis has already been told of any other.
     if (exchange.isPostponed) {
       this.#joiner.linkByLaterExchange(exchange);
       findOriginalsAgain(exchange);
@@ -205,7 +208,7 @@ export class LegQueues {
     this.#legs.add(exchange.leg);
   }
 
-  /** Frees an exchange that no copy will look for. If it was answered without a copy, that is evidence that its server is a broker. */
+  /** Frees an exchange that no copy will look for. If it was answered without a copy, its server is probably a broker, and not a proxy. */
   #forget(exchange: LegExchange): void {
     const { leg, apiKey, request, response, duplicateOf, copies } = exchange;
     const isAnswered = request !== null && response !== null && duplicateOf === undefined;

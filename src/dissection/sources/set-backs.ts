@@ -1,15 +1,16 @@
-// Corrects a clock that was set back. If a file's times run from 100 s to 250 s, and then from 150 s on, a config change at 220 s would seem to
-// follow its undo at 180 s. So the packets before the step are moved 100 s earlier, also those in earlier rotated files. The time that passed
-// during the step itself is unknown. It counts as one microsecond, which keeps the order of the packets.
+// Corrects a clock that was set back. Say a file's times run from 100 s to 250 s, and then from 150 s on. A config change at 220 s, before
+// the step, would seem to follow its undo at 180 s, after the step. So the packets before the step are moved 100 s earlier, also those in
+// earlier rotated files. The time that passed during the step is unknown. It counts as `MARGIN_NANOS`, which keeps the packets in order.
 //
-// Captures that `mergecap -a` has concatenated also go back in time, and their times are right. So the periods on either side of the step
-// must not share a segment, and one of these must prove that the clock was set back:
+// Captures that `mergecap -a` has concatenated also go back in time, but their times are right. If the periods before and after the step
+// share a TCP segment, they are two recordings of the same traffic, and are not shifted. Otherwise a shift needs one of two proofs:
 //
 // - Connections go on across the step, and their later bytes have the earlier times.
-// - The same two hosts exchange data at the same times in both periods. If those times were right, both periods would have the same segments.
+// - The same two hosts exchange data from 150 s to 250 s in both periods. Two recordings of that time would share segments. These share
+//   none, so they show different times.
 //
-// A range is a series of packets that ends at a file header, or where the time goes back. A sender is one direction of a connection. A chain
-// is all that one capture point has written, such as a set of rotated files.
+// A range is a series of packets that ends at a file header, or where the time goes back. A sender is one direction of a connection. A
+// chain is all that one capture point has written, such as a set of rotated files.
 
 import { countWhile } from '../../base/collections.ts';
 import { nanosBetween, type PacketPosition } from '../../pipeline/capture/packet.ts';
@@ -25,7 +26,7 @@ const MIN_REVERSED_SENDERS = 2;
 /** A rotated file follows the one before it within this share of the longer one's length. A longer gap is a missing file. */
 const MAX_GAP_SHARE = 0.5;
 
-/** Ranges that are read one after the other. */
+/** Ranges that are read in their stored order. A file has several sequences if its parts must be merged by time (`order.ts`). */
 type Sequence = readonly PacketRange[];
 
 /** Consecutive ranges of one capture point, between two steps back in time. */
@@ -48,7 +49,7 @@ export function findSetBacks(sequences: readonly Sequence[], comparisons: readon
   const chains = chainsOf(timed).map(periodsOf);
 
   const periodOf = new Map(chains.flat().flatMap((period) => period.ranges.map((range) => [range, period] as const)));
-  // Pairs of periods with at least one identical segment. A `differing` one has the same sequence number in both, but other data.
+  // Pairs of periods with at least one identical segment. `segments` includes the `differing` ones, which have other data in each period.
   const sharing = betweenGroups(comparisons, ({ range }) => periodOf.get(range)).filter((each) => each.segments > each.differing);
   const sharingKeys = new Set(sharing.map(({ pair }) => pairKey(...pair)));
 
