@@ -96,6 +96,18 @@ test.serial('a pasted SaslAuthenticate response that is also a valid Produce req
   t.notRegex(stdout + stderr + hexadecimalForms(stdout), SECRETS);
 });
 
+test.serial('a pasted refusal that is also the header of a Produce request does not reveal the password that it quotes', async (t) => {
+  const password = Buffer.from(PASSWORD).toString('hex');
+  const request = `0000003f002c0001000000070004746f6f6c0002040231021173736c2e6b65792e70617373776f72640015${password}00000000`;
+  // Two bytes are missing, so the error code 40 is where a request has the length of its client id.
+  const quote = Buffer.from(`Invalid value ${PASSWORD} for ssl.key.password`).toString('hex');
+  const response = `000000470000000700000000002838${quote}0402310000`;
+
+  const { stdout, stderr } = await runCli(['decode', '-f', 'tree', request, response]);
+  t.regex(stdout, /^IncrementalAlterConfigsResponse/m);
+  t.notRegex(stdout + stderr + hexadecimalForms(stdout), SECRETS);
+});
+
 test.serial('a bearer token that is misread as the client id of another API is not printed', async (t) => {
   const { request } = saslAuthenticate(0, `n,,\x01auth=Bearer ${LONG_PASSWORD}\x01\x01`);
   const valid = frame(SASL_AUTHENTICATE, 2, 'request', { correlationId: 7, clientId: 'tool' }, request);
