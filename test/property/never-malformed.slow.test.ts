@@ -3,6 +3,7 @@ import type { Segment } from '../../src/pipeline/net/segment.ts';
 import { findingsIn } from '../analysis/rules/scene.ts';
 import { ordersMetadata } from '../helpers/cluster-lab.ts';
 import { alter, captureOf, describeConfigs, frame, type Raw } from '../helpers/lab.ts';
+import { resizedBy, withChanged } from '../helpers/malformed-lab.ts';
 import { withRaisedVersions } from '../helpers/newer-versions.ts';
 import { fc } from '../helpers/seeded.ts';
 import { sweep } from '../helpers/sweep.ts';
@@ -54,6 +55,15 @@ for (const path of sweep(RECORDINGS)) {
     );
   });
 }
+
+test('a zero after the body of a response is not reported if the capture has lost the next response', async (t) => {
+  const read = (at: number) => ({ ...describeConfigs(at, 'topic:orders', [{ key: 'retention.ms', value: '1000' }]), correlationId: at });
+  const messages = [1, 2].flatMap((at) => withChanged('response', resizedBy(1), read(at)));
+  const isReported = async (script: Raw[]) => (await findingsIn([{ script }])).some(({ code }) => code === 'message-malformed');
+
+  t.true(await isReported(messages.slice(0, 2)));
+  t.false(await isReported(messages.map((each, index) => ({ ...each, isMissing: index === 3 }))));
+});
 
 /** Three APIs in turn, each request sent before the previous one is answered. */
 function pipelined(idOf: (index: number) => number): Raw[] {

@@ -135,7 +135,11 @@ export interface MalformedMessage {
   /** The capture lacks earlier bytes of the connection. */
   readonly mayFollowLoss: boolean;
   /** As of the connection's latest exchange, not this one. */
-  readonly connectionState: { readonly connection: { readonly repeatsIds?: boolean }; readonly lastResponseAt: PacketPosition | null };
+  readonly connectionState: {
+    readonly connection: { readonly repeatsIds?: boolean };
+    readonly lastResponseAt: PacketPosition | null;
+    readonly hasGap: boolean;
+  };
 }
 
 type ForeignConnection = Pick<NotKafkaRow, 'client' | 'server' | 'protocol'> & {

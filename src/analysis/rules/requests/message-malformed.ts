@@ -21,7 +21,8 @@ export const messageMalformed: Rule = {
       "A client's library, or a server that is not Apache Kafka, has a bug.",
       'A proxy between client and broker rewrites messages wrongly.',
     ],
-    routineWhen: 'Never. Zeros after the body of a response are not reported if the client goes on using the connection.',
+    routineWhen:
+      'Never. Zeros after the body of a response are not reported if the client goes on using the connection, or packets of it are missing.',
     action:
       'Find the field with --api all --status malformed. Then correct or upgrade the sender, or any proxy that rewrites its messages.',
   },
@@ -39,7 +40,10 @@ function mayAnswerOtherRequest({ side, mayFollowLoss, connectionState }: Malform
 
 /** Java and librdkafka ignore bytes after a response's body, and librdkafka's mock cluster sends one. Other clients close the connection. */
 function isTolerated(group: readonly MalformedMessage[]): boolean {
-  return group.every(({ isPadded }) => isPadded) && group.some(isFollowedByResponse);
+  if (!group.every(({ isPadded }) => isPadded)) return false;
+
+  const mayLackLaterResponses = group.every(({ connectionState }) => connectionState.hasGap);
+  return mayLackLaterResponses || group.some(isFollowedByResponse);
 }
 
 function isFollowedByResponse({ request, connectionState: { lastResponseAt } }: MalformedMessage): boolean {
